@@ -260,6 +260,16 @@ on_ready(void *arg)
 	bk_ingest_resume(p->feed);
 }
 
+/* The reason has been logged. */
+static void
+on_moved(void *arg)
+{
+	struct publish *p = arg;
+
+	p->failed = true;
+	bk_ingest_failed(p->feed, BK_EMOVED);
+}
+
 static void
 run(struct publish *p)
 {
@@ -290,8 +300,11 @@ run(struct publish *p)
 	}
 	bk_ingest_opened(p->feed, status);
 	p->running = status == BK_OK;
-	if (p->running)
-		bk_ingest_run(p->feed);
+	if (!p->running)
+		return;
+	p->hubs->moved = on_moved;
+	p->hubs->moved_arg = p;
+	bk_ingest_run(p->feed);
 }
 
 int

@@ -43,6 +43,14 @@ on_hangup(void *session, int signo)
 	session_close(session);
 }
 
+/* No result can be reported to the old cluster, so do not wait for the running jobs. */
+static void
+on_moved(void *session)
+{
+	session_abort(session, EX_CONFIG);
+	session_close(session);
+}
+
 /* Handle SIGHUP, unless it is ignored, as under nohup(1). Return 0, or -1 with
  * errno. */
 static int
@@ -63,6 +71,8 @@ set_up(struct run *r)
 {
 	struct bk_loop *loop = r->hubs->loop;
 
+	r->hubs->moved = on_moved;
+	r->hubs->moved_arg = r->session;
 	r->sigterm = bk_signal_new(loop, SIGTERM, on_signal, r->session);
 	r->sigint = bk_signal_new(loop, SIGINT, on_signal, r->session);
 	if (r->sigterm == NULL || r->sigint == NULL)

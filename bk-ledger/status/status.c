@@ -71,7 +71,8 @@ report_store(struct health *h, enum bk_status status, const char *reason,
 	} else if (is_zookeeper &&
 	    (bk_response_lost(status) || status == BK_ETIMEOUT))
 		fix_zookeeper(h, "on the ZooKeeper servers that fail");
-	else if (status == BK_ENOLEDGER || status == BK_ECONFIG)
+	else if (status == BK_ENOLEDGER || status == BK_ECONFIG ||
+	    status == BK_EMOVED)
 		health_fix_ledger(h, "config", NULL,
 		    "shows where the settings come from");
 	else if (failure.lock_owner != 0)

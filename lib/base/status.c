@@ -110,6 +110,7 @@ static const struct entry table[BK_NSTATUS] = {
 	"the cluster is being restored (wait for 'bk-ledger restore', or "
 	"repeat it if it was interrupted)",
 	"the cluster is being restored", EX_TEMPFAIL},
+    [BK_EMOVED] = {"EMOVED", "the cluster has moved", NULL, EX_CONFIG},
 };
 
 static const struct entry *

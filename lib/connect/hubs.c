@@ -11,6 +11,7 @@
 #include "connect/local.h"
 #include "connect/runtime.h"
 #include "env/fiber.h"
+#include "meta/lmdb/lmdb_moved.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -46,6 +47,9 @@ struct hubs {
 	struct bk_starter *starter;
 	/* A lookup of the hubs or a start of the local hub has ended. */
 	struct bk_event ended;
+	struct bk_timer *move_check; /* NULL unless the store is embedded. */
+	char moved
+	    [1024]; /* The error message if the cluster has moved, or "". */
 };
 
 static void
@@ -329,11 +333,38 @@ on_need(void *arg)
 {
 	struct hubs *h = arg;
 
+	if (h->moved[0] != '\0')
+		return;
 	if (h->lookup != NULL)
 		bk_hubs_lookup_start(h->lookup);
 	else if (h->local.dir != NULL && h->starter == NULL &&
 	    !bk_hub_is_connected(h->h.hub))
 		(void)start(h);
+}
+
+/* Look for the mark of a move. The metadata store cannot report it, because a client
+ * of the local hub does not open the store, and other clients may close it. */
+static void
+check_moved(void *arg)
+{
+	struct hubs *h = arg;
+	char local[PATH_MAX];
+	const char *why, *dir = h->uri.dir;
+
+	if (dir == NULL) {
+		(void)snprintf(local, sizeof(local), "%s/store", h->local.dir);
+		dir = local;
+	}
+	if (bk_lmdb_check_moved(dir, &why) == BK_OK) {
+		bk_timer_set(h->move_check, BK_LMDB_MOVED_POLL);
+		return;
+	}
+	(void)snprintf(h->moved, sizeof(h->moved), "cluster %.400s: %s",
+	    h->config.cluster != NULL ? h->config.cluster : dir, why);
+	bk_log(BK_LOG_ERROR, "%s", h->moved);
+	bk_hub_cluster_moved(h->h.hub);
+	if (h->h.moved != NULL)
+		h->h.moved(h->h.moved_arg);
 }
 
 /* The following callbacks pass the hub client's events on to the caller. */
@@ -424,6 +455,12 @@ open_hub(struct hubs *h, int64_t timeout)
 	(void)snprintf(name, sizeof(name), "%s:%ld", host, (long)getpid());
 	if (bk_trust_config_open(&config.trust) == -1)
 		return (BK_ECONFIG);
+	if (h->uri.dir != NULL || h->local.dir != NULL) {
+		h->move_check = bk_timer_new(h->h.loop, check_moved, h);
+		if (h->move_check == NULL)
+			return (BK_ENOMEM);
+		bk_timer_set(h->move_check, BK_LMDB_MOVED_POLL);
+	}
 	h->h.hub = bk_hub_new(h->h.loop, &config, &events, h);
 	return (h->h.hub != NULL ? BK_OK : BK_ENOMEM);
 }
@@ -473,6 +510,9 @@ bk_hubs_status_text(const struct bk_hubs *hubs, enum bk_status status)
 	static _Thread_local char text[1800];
 	const char *also;
 
+	if (h->moved[0] != '\0' &&
+	    (status == BK_EMOVED || status == BK_ETIMEOUT))
+		return (h->moved);
 	if (status != BK_EUNREACHABLE && status != BK_EOUTCOME &&
 	    status != BK_ETIMEOUT)
 		return (bk_status_text(status));
@@ -491,6 +531,7 @@ bk_hubs_close(struct bk_hubs *hubs)
 
 	if (h == NULL)
 		return;
+	bk_timer_free(h->move_check);
 	bk_hub_free(h->h.hub);
 	bk_hubs_lookup_free(h->lookup);
 	bk_cluster_uri_fini(&h->uri);

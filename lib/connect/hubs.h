@@ -65,6 +65,10 @@ struct bk_hubs {
 	/* The initial hub addresses, valid until the loop runs again. */
 	const char *const *addresses;
 	size_t naddresses;
+	/* Called once the client has logged that its embedded store is marked as moved.
+	 * Requests then fail by themselves; see bk_hub_cluster_moved(). May be NULL. */
+	void (*moved)(void *arg);
+	void *moved_arg;
 };
 
 /*

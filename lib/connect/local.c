@@ -144,7 +144,7 @@ check_moved(const struct bk_local *l)
 
 	(void)snprintf(store, sizeof(store), "%s/store", l->dir);
 	if ((status = bk_lmdb_check_moved(store, &why)) != BK_OK)
-		bk_log(BK_LOG_ERROR, "%s: %s", store, why);
+		bk_log(BK_LOG_ERROR, "cluster %s: %s", store, why);
 	return (status);
 }
 

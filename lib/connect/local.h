@@ -54,7 +54,8 @@ char *bk_local_hub_address(const char *dir);
  * Returns BK_OK, or BK_ENONODE if the directory does not exist. The other
  * errors are logged:
  *
- * - BK_ECONFIG: the directory is unusable, or the cluster has moved.
+ * - BK_ECONFIG: the directory is unusable.
+ * - BK_EMOVED: the cluster has moved.
  * - BK_EACCESS: the directory belongs to another user.
  * - BK_EHELD: the wait for the lock timed out.
  */

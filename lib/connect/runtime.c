@@ -74,13 +74,25 @@ log_state(struct bk_runtime_impl *in, enum bk_meta_state state,
 	in->has_warned &= lost;
 }
 
+/* Log the error that a new program would log, and keep it for later calls. */
+static void
+log_move(struct bk_runtime_impl *in, const char *reason)
+{
+	(void)snprintf(in->s.moved, sizeof(in->s.moved), "cluster %s: %s",
+	    cluster_text(in), reason);
+	bk_log(BK_LOG_ERROR, "%s", in->s.moved);
+}
+
 static void
 on_state(void *arg, enum bk_meta_state state, enum bk_status status,
     const char *reason)
 {
 	struct bk_runtime_impl *in = arg;
 
-	log_state(in, state, status, reason);
+	if (status == BK_EMOVED)
+		log_move(in, reason);
+	else
+		log_state(in, state, status, reason);
 	if (state == BK_META_FAILED && in->s.failed != NULL)
 		in->s.failed(in->s.arg, status);
 	if (state == BK_META_NEW_SESSION && in->s.renewed != NULL)

@@ -88,6 +88,8 @@ struct bk_runtime {
 	bool local; /* The metadata store is embedded. */
 	/* True if this program starts local bookies when it needs them. */
 	bool demand;
+	/* The error message if the store has failed with BK_EMOVED, or "". */
+	char moved[1024];
 };
 
 /*
@@ -99,7 +101,7 @@ struct bk_runtime {
  * it as an empty cluster.
  *
  * All other errors are logged. They include BK_ESTORE, BK_ETLS, BK_ESASL,
- * BK_ECONFIG and BK_EACCESS. BK_ENOLEDGER means that a configured embedded
+ * BK_ECONFIG, BK_EMOVED and BK_EACCESS. BK_ENOLEDGER means that a configured embedded
  * store does not exist.
  */
 enum bk_status bk_runtime_open(const struct bk_runtime_config *config,

@@ -189,7 +189,8 @@ renew(struct presence *p)
 		    p->record.has_logs ? "with" : "without");
 	if (status == BK_ENONODE || bk_waiting_can_help(status))
 		return (BK_SECOND);
-	if (status != BK_OK && status != BK_ECANCELED && !p->has_warned) {
+	if (status != BK_OK && status != BK_ECANCELED && status != BK_EMOVED &&
+	    !p->has_warned) {
 		p->has_warned = true;
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot register the shipper, so 'bk-ledger status' cannot "

@@ -110,6 +110,9 @@ bk_api_need_runtime(struct bk_api_call *call)
 	int result;
 
 	if (c->runtime != NULL) {
+		if (c->runtime->moved[0] != '\0')
+			return (bk_api_fail(call->why, bk_api_result(BK_EMOVED),
+			    "%s", c->runtime->moved));
 		bk_meta_sync(c->runtime->meta, c->runtime->tree.root,
 		    bk_meta_ignore, NULL);
 		if (!c->runtime->demand)

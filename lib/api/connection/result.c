@@ -128,6 +128,9 @@ bk_api_name_settings(char *to, const char *line)
 const char *
 bk_api_status_text(const struct bk_connection *c, enum bk_status status)
 {
+	if (status == BK_EMOVED && c->runtime != NULL &&
+	    c->runtime->moved[0] != '\0')
+		return (c->runtime->moved);
 	switch (status) {
 	case BK_EOUTCOME:
 		return ("too few bookies have responded");

@@ -69,7 +69,8 @@ static int
 outcome_of(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_EACCESS ||
-		    status == BK_ETOOBIG || status == BK_EBADREQ ?
+		    status == BK_ETOOBIG || status == BK_EBADREQ ||
+		    status == BK_EMOVED ?
 		BK_NOT_STORED :
 		BK_UNKNOWN);
 }

@@ -59,7 +59,7 @@ read_until_current(void *arg)
 		if (status == BK_ECANCELED)
 			return;
 		if (status != BK_OK && status != BK_ENOLEDGER &&
-		    status != BK_EBADMETA) {
+		    status != BK_EBADMETA && status != BK_EMOVED) {
 			w->c->env->ops->timer_set(w->begin, RETRY);
 			return;
 		}

@@ -16,7 +16,8 @@ typedef void bk_ledger_watch_cb(void *arg, enum bk_status status,
  *
  * cb runs from the event loop and must not free the watch. It gets BK_OK with
  * metadata that is valid during the call, ENOLEDGER if the ledger was deleted,
- * or EBADMETA if the metadata cannot be parsed. Other errors are retried.
+ * EBADMETA if the metadata cannot be parsed, or EMOVED if the cluster has moved.
+ * Other errors are retried.
  */
 struct bk_ledger_watch *bk_ledger_watch_new(struct bk_client *c,
     int64_t ledger_id, bk_ledger_watch_cb *cb, void *arg);

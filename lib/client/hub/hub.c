@@ -38,6 +38,13 @@ bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout)
 }
 
 void
+bk_hub_cluster_moved(struct bk_hub *h)
+{
+	h->has_moved = true;
+	bk_hub_limit_timeout(h, 0);
+}
+
+void
 bk_hub_set_precision(struct bk_hub *h, int64_t precision)
 {
 	h->tick_interval = MAX(MIN(precision, BK_HUB_TICK), BK_HUB_BACKOFF_MIN);

@@ -102,6 +102,9 @@ void bk_hub_addresses(struct bk_hub *h, const char *const *addresses, size_t n);
 /* Lower the request timeout to `timeout` ns, also for pending requests. A hub's
  * slow transfers to its bookies then no longer count as progress. */
 void bk_hub_limit_timeout(struct bk_hub *h, int64_t timeout);
+/* Stop waiting for hubs, because their cluster has moved. From now on, waiting requests
+ * and subscriptions fail with EMOVED, or EOUTCOME if a hub may have executed them. */
+void bk_hub_cluster_moved(struct bk_hub *h);
 /* Let requests fail at most `precision` ns after their timeout. The default and
  * maximum is one second. Also give each request the whole timeout, unless an
  * earlier message for its shard fails. By default, the requests and subscriptions

@@ -367,6 +367,7 @@ struct bk_hub {
 	int64_t timeout;
 	/* true if a hub's slow transfers to its bookies do not extend `timeout` */
 	bool is_strict;
+	bool has_moved;          /* see bk_hub_cluster_moved() */
 	bool times_each_request; /* see bk_hub_set_precision() */
 	size_t window_messages, window_bytes;
 	bool allows_bulk_window; /* see bk_hub_allow_bulk_window() */

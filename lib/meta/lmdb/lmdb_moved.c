@@ -46,7 +46,7 @@ bk_lmdb_check_moved(const char *dir, const char **why)
 	if (read(fd, uri, sizeof(uri) - 1) <= 0)
 		(void)snprintf(uri, sizeof(uri), "ZooKeeper");
 	(void)close(fd);
-	return (bk_lmdb_refuse(why, BK_ECONFIG,
+	return (bk_lmdb_refuse(why, BK_EMOVED,
 	    "the cluster has moved to %.*s; put that URI in BK_CLUSTER or in "
 	    "the setting 'cluster'",
 	    (int)strcspn(uri, "\n"), uri));

@@ -9,6 +9,7 @@
 
 #include "base/file/own_file.h"
 #include "base/log/log.h"
+#include "meta/lmdb/lmdb_moved.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -214,6 +215,10 @@ tick(void *arg)
 		poll_changes(m);
 	if (!m->q.closed)
 		check_replaced(m);
+	if (!m->q.closed && now >= m->moved_due) {
+		m->moved_due = now + BK_LMDB_MOVED_POLL;
+		bk_lmdb_fail_if_moved(m);
+	}
 	if (!m->q.closed)
 		set_tick(m);
 	bk_meta_leave(&m->q);

@@ -11,6 +11,7 @@
 #include "meta/lmdb/meta_lmdb.h"
 
 #include "base/log/log.h"
+#include "meta/lmdb/lmdb_moved.h"
 #include "meta/store/meta_stores.h"
 
 #include <stdio.h>
@@ -85,6 +86,20 @@ fail(struct meta_lmdb *m, enum bk_status status, const char *reason)
 	bk_meta_report_state(&m->q, BK_META_FAILED, status, reason);
 }
 
+void
+bk_lmdb_fail_if_moved(struct meta_lmdb *m)
+{
+	const char *why;
+
+	if (m->failed != BK_OK ||
+	    bk_lmdb_check_moved(m->store->dir, &why) == BK_OK)
+		return;
+	fail(m, BK_EMOVED, why);
+	if (!m->q.closed)
+		bk_watches_fire_all(&m->watches, BK_WATCH_SESSION);
+	bk_lmdb_deliver_events(m);
+}
+
 static const char *
 batch_reason(struct meta_lmdb *m)
 {
@@ -143,7 +158,11 @@ report_batch_state(struct meta_lmdb *m)
 {
 	enum bk_status status = m->batch.status;
 
-	if (m->store->panic)
+	if (m->failed == BK_EMOVED)
+		return;
+	if (status == BK_EMOVED)
+		bk_lmdb_fail_if_moved(m);
+	else if (m->store->panic)
 		fail(m, BK_EIO, batch_reason(m));
 	else if (m->batch.open_session && status == BK_OK)
 		on_session_started(m);
@@ -184,15 +203,28 @@ batch_done(struct meta_lmdb *m)
 	bk_meta_leave(&m->q);
 }
 
-/* Fail a batch that timed out waiting for the writer lock. */
 static void
-fail_locked_out(struct bk_lmdb_batch *batch)
+fail_batch(struct bk_lmdb_batch *batch, enum bk_status status)
 {
 	struct bk_meta_call *call;
 
-	batch->status = BK_EHELD;
+	batch->status = status;
 	STAILQ_FOREACH(call, &batch->calls, next)
-		call->status = BK_EHELD;
+		call->status = status;
+}
+
+/* Run the batch and release the writer lock. "bk-ledger cluster moved" holds that
+ * lock while it marks the store, so no commit can follow the mark. */
+static void
+run_and_unlock(struct bk_lmdb_batch *batch)
+{
+	const char *why;
+
+	if (bk_lmdb_check_moved(batch->store->dir, &why) == BK_OK)
+		bk_lmdb_batch_run(batch);
+	else
+		fail_batch(batch, BK_EMOVED);
+	bk_lmdb_unlock(batch->store);
 }
 
 static struct meta_lmdb *
@@ -207,12 +239,10 @@ run_job(struct bk_thread_job *job)
 {
 	struct bk_lmdb_batch *batch = &client_of_job(job)->batch;
 
-	if (bk_lmdb_wait_lock(batch->store, BK_LMDB_LOCK_TIMEOUT)) {
-		bk_lmdb_batch_run(batch);
-		bk_lmdb_unlock(batch->store);
-	} else {
-		fail_locked_out(batch);
-	}
+	if (bk_lmdb_wait_lock(batch->store, BK_LMDB_LOCK_TIMEOUT))
+		run_and_unlock(batch);
+	else
+		fail_batch(batch, BK_EHELD);
 }
 
 /* Handle the end of a batch of writes that was submitted to the worker thread.
@@ -236,11 +266,10 @@ static void
 try_batch(struct meta_lmdb *m)
 {
 	if (bk_lmdb_wait_lock(m->store, WRITER_SPIN)) {
-		bk_lmdb_batch_run(&m->batch);
-		bk_lmdb_unlock(m->store);
+		run_and_unlock(&m->batch);
 		batch_done(m);
 	} else if (bk_clock_now() >= m->lock_deadline) {
-		fail_locked_out(&m->batch);
+		fail_batch(&m->batch, BK_EHELD);
 		batch_done(m);
 	} else {
 		bk_timer_set(m->retry, WRITER_RETRY);

@@ -64,12 +64,16 @@ struct meta_lmdb {
 	unsigned hidden_ticks;
 	int64_t sweep_due;
 	int64_t check_due;
+	int64_t moved_due;
 	char *data_path; /* absolute path of data.mdb; NULL if unknown */
 };
 
 /* Functions in meta_lmdb.c. */
 void bk_lmdb_schedule(struct meta_lmdb *m);
 void bk_lmdb_deliver_events(struct meta_lmdb *m);
+/* If the store is marked as moved, fail permanently with BK_EMOVED. All watches
+ * then fire, so that their users read again and get that error. */
+void bk_lmdb_fail_if_moved(struct meta_lmdb *m);
 
 /* Run the reads at the head of the call queue in one transaction, and then run
  * their callbacks. */

@@ -319,13 +319,64 @@ standbys(void)
 	bk_disconnect(c);
 }
 
+static void
+check_moved(void)
+{
+	CHECK(strstr(bk_error(), "the cluster has moved to zk://") != NULL);
+}
+
+/* Keep handles of each kind open while the cluster moves. */
+static void
+move(void)
+{
+	struct bk_connection *c = connect_with(NULL), *second;
+	struct bk_subscription *subscription;
+	struct bk_stream *stream, *no_stream;
+	const struct bk_item *item;
+	const struct bk_job *job;
+	struct bk_worker *worker;
+	struct bk_appender *a;
+	char *error;
+
+	MUST(bk_write_log(c, "library", 0, NULL, &a));
+	MUST(append_text(a, "one", NULL));
+	MUST(bk_read_log(c, "library", NULL, BK_FOLLOW, NULL, &stream));
+	CHECK(reads_text(stream, "one"));
+	MUST(bk_subscribe(c, "quiet", "reader", 0, NULL, &subscription));
+	MUST(bk_work(c, "quiet", "worker", 0, NULL, &worker));
+	pause_at("open");
+	EXPECT(BK_INVALID, bk_connect(NULL, &second));
+	check_moved();
+	CHECK((error = strdup(bk_error())) != NULL);
+	EXPECT(BK_INVALID, bk_read(stream, -1, &item));
+	check_moved();
+	EXPECT(BK_INVALID, bk_receive(subscription, -1, &item));
+	check_moved();
+	EXPECT(BK_INVALID, bk_take(worker, -1, &job));
+	check_moved();
+	EXPECT(BK_INVALID,
+	    bk_read_log(c, "library", NULL, 0, NULL, &no_stream));
+	CHECK(strcmp(bk_error(), error) == 0);
+	CHECK(append_text(a, "two", NULL) != BK_OK);
+	check_moved();
+	CHECK(bk_publish(c, "quiet", "x", 1, NULL) != BK_OK);
+	check_moved();
+	free(error);
+	(void)bk_appender_close(a);
+	(void)bk_worker_close(worker);
+	(void)bk_subscription_close(subscription);
+	bk_stream_close(stream);
+	bk_disconnect(c);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct scenario scenarios[] = {{"ledger", ledger},
 	    {"truncation", truncation}, {"descriptors", descriptors},
 	    {"mistakes", mistakes}, {"keys", keys}, {"outage", outage},
-	    {"stall", stall}, {"gaps", gaps}, {"standbys", standbys}, {0}};
+	    {"stall", stall}, {"gaps", gaps}, {"standbys", standbys},
+	    {"move", move}, {0}};
 
 	(void)argc;
 	return (run_scenario(scenarios, argv));

@@ -364,6 +364,8 @@ bk_hub_route_fail(struct bk_hub_route *r)
 	struct bk_hub_sub *s;
 	size_t n = 0;
 
+	if (r->hub->has_moved)
+		status = BK_EMOVED;
 	while ((c = TAILQ_FIRST(&r->calls)) != NULL &&
 	    (fails_all || now - c->queued_at >= r->hub->timeout)) {
 		/* No message may overtake a failed one. */

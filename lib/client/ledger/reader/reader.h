@@ -166,6 +166,7 @@ void bk_reader_cancel(struct bk_reader *r);
  * - BK_OK: check bk_reader_lac() and bk_reader_closed(). The wait also ends when the ledger becomes parked.
  * - ETIMEOUT: the timeout expired.
  * - ENOLEDGER: the ledger was deleted.
+ * - EMOVED: the cluster has moved.
  * - EACCESS, ESASL, ETLS: all bookies of the ensemble reject this client.
  */
 void bk_reader_wait(struct bk_reader *r, int64_t known, int64_t timeout_ns,

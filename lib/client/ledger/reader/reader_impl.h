@@ -196,7 +196,8 @@ struct bk_follow {
 	bool poll_scheduled;
 	struct bk_timer *poll_timer;
 	struct bk_timer *deadline;
-	bool deleted;
+	/* BK_ENOLEDGER or BK_EMOVED once no wait can succeed, or else BK_OK */
+	enum bk_status failure;
 };
 
 struct bk_reader {

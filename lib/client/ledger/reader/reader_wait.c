@@ -72,8 +72,9 @@ refusal(const struct bk_follow *w)
 static bool
 satisfied(const struct bk_reader *r)
 {
-	return (r->closed || r->lac > r->follow.known || r->follow.deleted ||
-	    r->follow.woken || refusal(&r->follow) != BK_OK);
+	return (r->closed || r->lac > r->follow.known ||
+	    r->follow.failure != BK_OK || r->follow.woken ||
+	    refusal(&r->follow) != BK_OK);
 }
 
 static void
@@ -98,7 +99,7 @@ bk_follow_notify(struct bk_reader *r)
 	if (!satisfied(r))
 		status = BK_ETIMEOUT;
 	else if (!r->closed && r->lac <= w->known)
-		status = w->deleted ? BK_ENOLEDGER : refusal(w);
+		status = w->failure != BK_OK ? w->failure : refusal(w);
 	if (refusal(w) != BK_OK)
 		/* All bookies rejected this client. Discard those errors, so
 		 * that the next wait asks the bookies again. */
@@ -356,8 +357,8 @@ on_metadata(void *arg, enum bk_status status, const struct bk_ledger_meta *m,
 
 	if (status == BK_OK)
 		status = bk_reader_adopt_meta(r, m, version);
-	if (status == BK_ENOLEDGER)
-		r->follow.deleted = true;
+	if (status == BK_ENOLEDGER || status == BK_EMOVED)
+		r->follow.failure = status;
 	wake_if_satisfied(r);
 	poll_all(r);
 }
