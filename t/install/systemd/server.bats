@@ -103,11 +103,11 @@ check_stranger() {
 	ssh three 'systemctl stop bk-server; cp -a /etc/bk/server-keys /root
 	    rm -r /var/lib/bk-zookeeper; printf %064d 0 >/etc/bk/server-keys/quorum.auth
 	    systemctl start bk-zookeeper'
-	wait_until 120 has_logged two 'Failed to authenticate using SASL'
+	wait_until 120 has_logged one 'Failed to authenticate using SASL'
 	ssh three 'systemctl stop bk-zookeeper; rm /etc/bk/server-keys/quorum.auth'
 	does_not_start three 'without a quorum password; restore'
 	ssh three 'rm /var/lib/bk-zookeeper/membership; systemctl start bk-zookeeper'
-	wait_until 120 has_logged two 'authentication is required'
+	wait_until 120 has_logged one 'authentication is required'
 	run ! serves three
 	ssh three 'systemctl stop bk-zookeeper
 	    [ -z "$(find /var/lib/bk-zookeeper -name "snapshot.*")" ]
@@ -151,7 +151,7 @@ check_emptied_majority() {
 	# The first server starts alone, before the other names resolve.
 	ssh one 'cp /etc/hosts /root; sed -i "/two\|three/d" /etc/hosts
 	    systemctl start bk-server'
-	wait_until 120 has_logged one 'Failed to resolve address'
+	wait_until 120 has_logged one 'UnknownHostException'
 	ssh one 'cp /root/hosts /etc'
 	follow 'Creating three servers'
 	ssh one 'seq 1000 | bk-add numbers'

@@ -13,7 +13,7 @@ teardown() {
 	if [ -z "${BATS_TEST_COMPLETED:-}" ]; then
 		for host in "${servers[@]}"; do
 			ssh "$host" 'journalctl -n 300 -u "bk-*" -u "hub-*" |
-			    grep -vP ": \s+(at|\.\.\.) " | tail -n 40' || :
+			    grep -vP ": \s+(at|\.\.\.) " | cut -c 1-200 | tail -n 25' || :
 		done
 	fi
 	machines destroy

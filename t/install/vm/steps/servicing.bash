@@ -28,7 +28,7 @@ prints 0 systemctl show -P NRestarts hub-sub@jobs
 works
 
 # Root runs the bookie by hand, and then gives it another disk.
-follow quoted 'One machine' 'systemctl stop bk-bookied'
+systemctl stop bk-bookied.socket bk-bookied
 bk-bookied --daemon --pidfile /run/by-hand.pid
 bk-add -m 'by hand' other
 pid=$(cat /run/by-hand.pid)
@@ -60,6 +60,6 @@ edit=s/NAME/b2/ follow quoted 'Removing a bookie' systemctl
 
 # Starting the cluster undoes stopping it.
 follow quoted 'One machine' 'systemctl stop bk-cluster'
-within 120 eval '! ps -C bk-bookied,hub-relay >/dev/null'
+exits 1 ps -C bk-bookied,hub-relay
 systemctl start bk-cluster
 save_and_reboot
