@@ -276,3 +276,31 @@ offers() {
 	wait_until 60 sh -c "echo hello | socat - TCP:127.0.0.1:$at"
 	[ "$(receive news 1)" = hello ]
 }
+
+# bats test_tags=extra
+@test "hub-pub publishes what a TLS client sends through stunnel" {
+	region
+	subscribe news
+	local at name
+	at=$(free_port)
+	for name in server client; do
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
+		    -subj /CN=localhost -keyout $name.key -out $name.crt 2>/dev/null
+	done
+	cat >stunnel.conf <<-EOF
+		foreground = yes
+		pid =
+		[news]
+		accept = 127.0.0.1:$at
+		cert = $dir/server.crt
+		key = $dir/server.key
+		CAfile = $dir/client.crt
+		verifyChain = yes
+		exec = $build/bin/hub-pub
+		execArgs = hub-pub news
+	EOF
+	start tls stunnel "$dir/stunnel.conf"
+	wait_until 60 listens "$at"
+	echo hello | socat -u - "OPENSSL:localhost:$at,pf=ip4,cert=client.crt,key=client.key,cafile=server.crt"
+	[ "$(receive news 1)" = hello ]
+}
