@@ -2,6 +2,7 @@
 #include "format/time/time_syntax.h"
 
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
@@ -171,6 +172,40 @@ bk_time_parse_custom(const char *format, struct bk_bytes text,
 	    t->day >= 1);
 }
 
+/* Return a text that the conversion matches. */
+static const char *
+sample_of(char letter)
+{
+	/* Each sample follows the letters of its conversions and an equals sign. */
+	static const char samples[] =
+	    "aA=Mon\0bBh=Jan\0c=Mon Jan 1 01:01:01 2001\0Dx=01/01/01\0"
+	    "F=2001-01-01\0nt= \0p=AM\0r=01:01:01 AM\0R=01:01\0s=1000000000\0"
+	    "TX=01:01:01\0z=+0100\0Z=UTC\0%=%\0CdeHIjklmMSuwyY=1\0";
+
+	for (const char *s = samples; *s != '\0'; s += strlen(s) + 1) {
+		size_t letters = strcspn(s, "=");
+
+		if (memchr(s, letter, letters) != NULL)
+			return (s + letters + 1);
+	}
+	return (NULL);
+}
+
+/* C libraries differ in their conversions; musl 1.2.5 lacks %F, %s and %z, for example.
+ * The sample follows a year, without which %j gives no date. */
+static bool
+try_conversion(const char *conversion, int len, const char *sample,
+    struct tm *tm)
+{
+	char format[FORMAT_SIZE + 3], text[TEXT_SIZE];
+	const char *end;
+
+	snprintf(format, sizeof(format), "%%Y/%.*s", len, conversion);
+	snprintf(text, sizeof(text), "2001/%s", sample);
+	end = strptime(text, format, tm);
+	return (end != NULL && *end == '\0');
+}
+
 const char *
 bk_time_check_custom(const char *format)
 {
@@ -181,13 +216,19 @@ bk_time_check_custom(const char *format)
 		return ("is longer than 127 bytes");
 	make_plain(format, &f);
 	for (const char *p = f.text; (p = strchr(p, '%')) != NULL; p++) {
+		const char *conversion = p, *sample;
+		struct tm tm = {.tm_mon = -1};
+
 		p += 1 + strspn(p + 1, "-_0EO");
-		if (*p == '\0' ||
-		    strchr("%aAbBcCdDeFhHIjklmMnprRsStTuwxXyYzZ", *p) == NULL)
+		if ((sample = sample_of(*p)) == NULL)
 			return (
 			    "has an unknown conversion; use those of strptime(3), and one %f for a fraction");
-		has_month |= strchr("bBhmcDFjsx", *p) != NULL;
-		has_day |= strchr("decDFjsx", *p) != NULL;
+		if (!try_conversion(conversion, (int)(p + 1 - conversion),
+			sample, &tm))
+			return (
+			    "has a conversion that this system's C library cannot parse; see strptime(3)");
+		has_month |= tm.tm_mon != -1;
+		has_day |= tm.tm_mday != 0;
 	}
 	return (has_month && has_day ?
 		NULL :
