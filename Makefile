@@ -18,7 +18,9 @@
 #
 # V=1 prints the commands. DEV=1 enables all warnings and makes them errors. SAN=1
 # builds with sanitizers into build/san. CC, CFLAGS, LDFLAGS and LDLIBS work as usual.
-# DEBUG_INFO= omits the debugging information, which saves a quarter of the build's time.
+# DEBUG_INFO=-g adds debugging information to the default CFLAGS. A cross build also sets
+# AR, LD, NM, OBJCOPY, STRIP and PKG_CONFIG, in the environment or on the command line.
+# INSTALL_PROGRAM=install installs the programs without stripping them.
 # musl lacks makecontext(), so it needs LDLIBS=-lucontext. libbk(3) describes the
 # variables EMBEDDED and LICENSES.
 #
@@ -56,9 +58,10 @@ ZSHDIR = $(PREFIX)/share/zsh/site-functions
 FISHDIR = $(PREFIX)/share/fish/vendor_completions.d
 INSTALL = install
 INSTALL_PROGRAM = $(INSTALL) -s
-PKG_CONFIG = pkg-config
-NM = nm
-OBJCOPY = objcopy
+PKG_CONFIG ?= pkg-config
+NM ?= nm
+OBJCOPY ?= objcopy
+STRIP ?= strip
 # protobuf-c 1.5.1 deprecates protoc-c in favour of its plugin for protoc.
 PROTOC = $(if $(shell command -v protoc),protoc,protoc-c)
 
@@ -90,10 +93,9 @@ counters_ldflags = -Wl,-u,__gcov_init,-u,__gcov_merge_add $(counters) \
 override DEV =
 endif
 # The -f options make the installed programs a fifth smaller. The tables for
-# backtraces become debugging information, which "make install" strips, and the stubs
-# of library calls and most padding are omitted. The last option lets the compiler
-# inline a global function into its own file in spite of -fPIC.
-DEBUG_INFO ?= -g
+# backtraces are left to the debugging information, and the stubs of library calls
+# and most padding are omitted. The last option lets the compiler inline a global
+# function into its own file in spite of -fPIC.
 CFLAGS ?= -O2 $(DEBUG_INFO) -fno-asynchronous-unwind-tables -fno-plt -falign-functions=2 \
 	-fno-semantic-interposition
 # Packed relocations save another 47 kB. They need glibc 2.36 and a recent linker.
@@ -140,6 +142,10 @@ packages = libevent_core libevent_extra libprotobuf-c libsodium libbsd libmd \
 LIBS = $(shell $(PKG_CONFIG) --libs $(packages)) -lbz2 $(zookeeper_libs) -pthread $(LDLIBS)
 # Exporting the variable would run pkg-config before .ci/install has installed it.
 unexport LIBS
+# OpenSSL is loaded at run time, so only its headers are needed, and it may lack a file
+# for pkg-config. The link step reports any other package that is missing.
+package_cflags := $(shell { $(PKG_CONFIG) --cflags $(packages); \
+	$(PKG_CONFIG) --cflags libssl; } 2>/dev/null)
 
 # Prints one short line for a build step, or its command if V=1.
 ifeq ($(V),1)
@@ -165,8 +171,8 @@ endif
 
 gen = $(BUILD)/gen
 compile = $(CC) -std=c11 -D_GNU_SOURCE -Ilib -I$(gen) -I. -MMD -MP \
-	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(CFLAGS) $(machine_code)) \
-	-fPIC -pthread
+	$(strip $(large_files) $(sanitize) $(CPPFLAGS) $(package_cflags) $(CFLAGS) \
+	$(machine_code)) -fPIC -pthread
 # Each library keeps only the functions and data that its users can reach.
 sections = -ffunction-sections -fdata-sections
 link = $(CC) $(sanitize) $(sanitize_ldflags) $(counters_ldflags) $(CFLAGS) $(LDFLAGS) \
@@ -195,6 +201,13 @@ writer_library = $(if $(SAN),$(writer_objects),$(writer_shared))
 program_parts = $(call own_objects,$(1)) $(if $(filter $(1),$(writers)),$(writer_library)) \
 	$(program_library)
 
+# The demo does not compile these programs, so the libraries need not export anything for
+# them. Objects that already exist still count, so that a complete build stays complete.
+unused_by_demo = bk-journal bk-listen
+spared_objects := $(if $(filter-out demo-programs,$(or $(MAKECMDGOALS),all)),, \
+	$(foreach p,$(unused_by_demo),$(foreach o,$(call own_objects,$p), \
+	$(if $(wildcard $o),,$o))))
+
 # The programs share one dynamic library. Tests and SAN=1 link it statically.
 private = $(BUILD)/libbkprivate.a
 private_shared = $(BUILD)/lib/bk/libbkprivate.so
@@ -216,13 +229,15 @@ wire_sources = $(call sources,lib/wire) lib/crypto/digest.c \
 wire_headers = $(wildcard lib/wire/*/*.h) lib/crypto/digest.h \
 	$(addprefix lib/base/,buf.h id_set.h status.h varint.h)
 
-.PHONY: all wire html demo clean FORCE
+.PHONY: all wire html demo demo-programs clean FORCE
 .SUFFIXES:
 .SECONDARY:
 .DELETE_ON_ERROR:
 
 all: $(gen)/with_zookeeper.h $(private) $(private_shared) $(programs:%=$(BUILD)/bin/%) \
     wire $(libbk_files)
+demo-programs: $(patsubst %,$(BUILD)/bin/%,$(filter-out $(unused_by_demo),$(programs)))
+all demo-programs:
 	$(if $(with_zookeeper),,@$(call report_zookeeper,Built without ZooKeeper))
 
 wire: $(BUILD)/lib/libbkwire.a $(wire_headers:lib/%=$(BUILD)/include/bkwire/%)
@@ -345,7 +360,8 @@ $(private): $(private_objects) $(BUILD)/sources
 
 # The dynamic library exports only the functions and data that the programs use, which
 # halves its symbol table. A tree with only lib has no programs.
-$(BUILD)/exports: $(call object,$(foreach p,$(PROGRAMS),$(call sources,$p)))
+$(BUILD)/exports: $(filter-out $(spared_objects), \
+    $(call object,$(foreach p,$(PROGRAMS),$(call sources,$p))))
 	$(call step,NM) $(if $^,$(NM) -uP $^,true) | awk 'BEGIN { print "{$(if $^, global:)" } \
 	    /^bk_/ && !seen[$$1]++ { print $$1 ";" } END { print "local: bk_*; };" }' >$@
 
@@ -356,7 +372,8 @@ $(private_shared): $(private_objects) $(BUILD)/sources $(BUILD)/exports
 	$(call link_program,$(call shared,$(BUILD)/exports))
 
 # The writer's library likewise exports only what the four programs use.
-$(BUILD)/writer-exports: $(foreach p,$(writers),$(call own_objects,$p)) $(writer_objects)
+$(BUILD)/writer-exports: $(filter-out $(spared_objects), \
+    $(foreach p,$(writers),$(call own_objects,$p))) $(writer_objects)
 	$(call step,NM) { $(NM) -uP $(filter-out $(writer_objects),$^); \
 	    $(NM) -gP $(writer_objects); } | awk 'BEGIN { print "{ global:" } \
 	    $$2 == "U" && !defining { used[$$1] } $$2 ~ /[BDRT]/ { defining = 1; \
@@ -374,7 +391,13 @@ $(BUILD)/include/bkwire/%.h: lib/%.h
 # A program finds the library relative to its own directory. If "make install" puts
 # the library elsewhere, it links the program again.
 bindir_of = $(if $(filter $(1),$(DAEMONS)),$(SBINDIR),$(BINDIR))
-libdir_from = $(shell realpath -ms --relative-to=$(call bindir_of,$(1)) $(LIBDIR))
+libdir_from = $(or $(subst $() ,/,$(strip $(call path_between, \
+	$(call components,$(call bindir_of,$(1))),$(call components,$(LIBDIR))))),.)
+components = $(subst /, ,$(abspath $(1)))
+rest = $(wordlist 2,$(words $(1)),$(1))
+# path_between FROM,TO: the components of a relative path. Only GNU's realpath computes one.
+path_between = $(if $(filter $(firstword $(1)),$(firstword $(2))), \
+	$(call path_between,$(call rest,$(1)),$(call rest,$(2))),$(patsubst %,..,$(1)) $(2))
 comma = ,
 runpath = -Wl$(comma)-rpath$(comma)'$$ORIGIN/$(1)'
 
@@ -403,7 +426,7 @@ parallel = $(MAKE) --no-print-directory \
 
 demo:
 	@.ci/install build
-	@$(parallel) all
+	@$(parallel) demo-programs
 	@.ci/demo
 
 clean:

@@ -70,6 +70,13 @@ install_texts = for pair in $(1); do \
 	        $(INSTALL) -D -m $$mode /dev/stdin $(DESTDIR)$${pair$(hash)*:} || exit; \
 	done
 
+# "install -s" runs the build machine's strip, and BusyBox's install cannot be given
+# another. $(STRIP) therefore replaces that option, unless INSTALL_PROGRAM names a program.
+strip_option = $(if $(filter --strip-program%,$(INSTALL_PROGRAM)),,$(filter -s,$(INSTALL_PROGRAM)))
+# install_binary [MODE],FILE,DESTINATION
+install_binary = $(filter-out $(strip_option),$(INSTALL_PROGRAM)) -D $(1:%=-m %) $(2) $(3) \
+	$(if $(and $(strip_option),$(STRIP)),&& $(STRIP) $(3))
+
 # An earlier installation may have left the private library under the name libbk.so.
 remove_old_library = [ -L $(DESTDIR)$(LIBDIR)/libbk.so ] || rm -f $(DESTDIR)$(LIBDIR)/libbk.so
 
@@ -77,11 +84,11 @@ install: install-programs install-library
 
 install-programs: all $(relinked)
 	for to in $(private_libraries); do \
-	    $(INSTALL_PROGRAM) -D -m 644 $(BUILD)/lib/bk/$${to##*/} $(DESTDIR)$$to || exit; \
+	    $(call install_binary,644,$(BUILD)/lib/bk/$${to##*/},$(DESTDIR)$$to) || exit; \
 	done
 	for to in $(binaries); do \
-	    $(INSTALL_PROGRAM) -D $(BUILD)/$(if $(relinked),relinked,bin)/$${to##*/} \
-	        $(DESTDIR)$$to || exit; \
+	    $(call install_binary,,$(BUILD)/$(if $(relinked),relinked,bin)/$${to##*/}, \
+	        $(DESTDIR)$$to) || exit; \
 	done
 	$(remove_old_library)
 	@$(call install_texts,$(texts))
@@ -91,13 +98,12 @@ install-programs: all $(relinked)
 public_libdir = $(DESTDIR)$(PUBLIC_LIBDIR)
 
 # A missing licence notice stops only a staged installation, which is meant for
-# distribution. "install -s" would remove the symbols that a program needs from the
-# archive.
+# distribution. strip would remove the symbols that a program needs from the archive.
 install-library: all
 	@notices=$$(lib/api/notices $$(cat $(BUILD)/embedded)) $(if $(DESTDIR),&&,;) \
 	    printf '%s\n' "$$notices" | gzip -9n | \
 	    $(INSTALL) -D -m 644 /dev/stdin $(DESTDIR)$(DOCDIR)/NOTICES.gz
-	$(INSTALL_PROGRAM) -D -m 644 $(libbk_shared) $(public_libdir)/$(soname)
+	$(call install_binary,644,$(libbk_shared),$(public_libdir)/$(soname))
 	ln -sf $(soname) $(public_libdir)/libbk.so
 	$(INSTALL) -m 644 $(libbk) $(public_libdir)/libbk.a
 	$(if $(filter -s,$(INSTALL_PROGRAM)),$(OBJCOPY) --strip-unneeded -R .comment \

@@ -246,7 +246,7 @@ bare_make() {
 	script tree/.ci/demo
 	printf '%s\n\t%s\n' probes: \
 	    'echo $(LDFLAGS) $(LIBS) $(long_size) $(gold) $(embedded_archives)' >>tree/Makefile
-	run -0 bare_make demo parallel='$(MAKE) -o all probes'
+	run -0 bare_make demo parallel='$(MAKE) -o demo-programs probes'
 	[[ $output = *-lzookeeper_st* ]]
 	[ "$output" = "$(bare_make probes)" ]
 }
