@@ -7,7 +7,7 @@
 #include "config/keys/keyring_file.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
-#include "config/opt/timestamp.h"
+#include "config/opt/value/timestamp.h"
 #include "format/headers.h"
 #include "format/topic_name.h"
 #include "hub-pub/hint.h"

@@ -2,7 +2,7 @@
 #ifndef PUB_OPTIONS_H
 #define PUB_OPTIONS_H
 
-#include "config/opt/id_list.h"
+#include "config/opt/value/id_list.h"
 #include "connect/hubs.h"
 #include "format/print/printer.h"
 #include "tool/ingest.h"

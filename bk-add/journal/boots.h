@@ -8,7 +8,7 @@
 #ifndef ADD_JOURNAL_BOOTS_H
 #define ADD_JOURNAL_BOOTS_H
 
-#include "bk-add/journal/outline.h"
+#include "bk-add/journal/read/outline.h"
 
 struct boots {
 	/* The last entries of the boots, which belong to the outline. The first `unread`

@@ -7,7 +7,7 @@
 #ifndef ADD_JOURNAL_FILES_H
 #define ADD_JOURNAL_FILES_H
 
-#include "bk-add/journal/outline.h"
+#include "bk-add/journal/read/outline.h"
 
 struct journal_files {
 	/* The caller sets these members. The times are in nanoseconds. */

@@ -7,7 +7,7 @@
 #ifndef ADD_JOURNAL_FILTER_H
 #define ADD_JOURNAL_FILTER_H
 
-#include "bk-add/journal/journalctl.h"
+#include "bk-add/journal/read/journalctl.h"
 
 struct filter {
 	const struct words *matches;

@@ -13,8 +13,8 @@
 #include "bk-add/journal/cursor.h"
 #include "bk-add/journal/files.h"
 #include "bk-add/journal/journal.h"
-#include "bk-add/journal/merge.h"
-#include "bk-add/journal/tail.h"
+#include "bk-add/journal/read/merge.h"
+#include "bk-add/journal/read/tail.h"
 #include "format/split/line_dater.h"
 
 /* How often -F examines the known files, and how often journalctl looks for others. */

@@ -8,7 +8,7 @@
 #ifndef ADD_JOURNAL_REWIND_H
 #define ADD_JOURNAL_REWIND_H
 
-#include "bk-add/journal/outline.h"
+#include "bk-add/journal/read/outline.h"
 
 /* Return whether the journal has entries that the position would skip. */
 bool rewind_is_needed(const struct outline *journal,

@@ -7,7 +7,7 @@
 #ifndef ADD_OPERANDS_H
 #define ADD_OPERANDS_H
 
-#include "bk-add/ship/files/ship_options.h"
+#include "bk-add/ship/follow/ship_options.h"
 
 struct operands {
 	/* The patterns, followed by the named files. NULL if the log name has no %f. */

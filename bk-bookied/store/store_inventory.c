@@ -6,7 +6,7 @@
  * cannot delay them. The search for the affected ledgers reads the whole index,
  * so it is an ordinary job.
  */
-#include "bk-bookied/store/store_tasks.h"
+#include "bk-bookied/store/maintenance/store_tasks.h"
 
 #include "bk-bookied/jobs/inventory.h"
 

@@ -2,7 +2,7 @@
 #include "bk-bookied/store/store_location.h"
 
 #include "base/os/proc.h"
-#include "bk-bookied/store/store_tasks.h"
+#include "bk-bookied/store/maintenance/store_tasks.h"
 
 #include <inttypes.h>
 #include <stdio.h>

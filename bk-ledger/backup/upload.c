@@ -1,8 +1,8 @@
 /* upload.c - stores the batches of a file on an ensemble. */
 #include "bk-ledger/backup/upload.h"
 
+#include "client/core/add/batch_add.h"
 #include "client/core/aimd.h"
-#include "client/core/batch_add.h"
 #include "client/core/credentials.h"
 #include "env/ahead.h"
 

@@ -1,7 +1,7 @@
 /* domains.c - compares the bookies' racks, machines, boot ids and device numbers. */
 #include "bk-ledger/balance/domains.h"
 
-#include "bk-ledger/common/reply_fields.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 
 #include "client/core/spread.h"
 

@@ -6,8 +6,8 @@
  */
 #include "bk-ledger/balance/reclaim.h"
 
-#include "bk-ledger/common/admin_command.h"
-#include "bk-ledger/common/reply_fields.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 
 #include "base/log/log.h"
 #include "config/opt/opt.h"

@@ -2,9 +2,9 @@
 #include "bk-ledger/balance/survey.h"
 
 #include "bk-ledger/balance/domains.h"
-#include "bk-ledger/common/admin_command.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/reply_fields.h"
 #include "bk-ledger/ledgers/disk_usage.h"
 #include "bk-ledger/repair/copy/repair_space.h"
 

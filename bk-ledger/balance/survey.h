@@ -14,7 +14,7 @@
 #define LEDGER_BALANCE_SURVEY_H
 
 #include "bk-ledger/balance/plan.h"
-#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/bookie/bookie_list.h"
 
 #include "meta/bookie/admin_cmd.h"
 

@@ -1,5 +1,5 @@
 /* bookies.c - "bk-ledger bookies": lists the bookies and their status. */
-#include "bk-ledger/common/bookie_speed.h"
+#include "bk-ledger/common/bookie/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 

@@ -10,10 +10,10 @@
  */
 #include "bk-ledger/bookies/compact_hubs.h"
 #include "bk-ledger/bookies/known.h"
-#include "bk-ledger/common/admin_command.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/reply_fields.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/ledgers/index.h"
 #include "bk-ledger/ledgers/truncate.h"

@@ -2,7 +2,7 @@
 #include "bk-ledger/bookies/known.h"
 
 #include "bk-ledger/bookies/retire_local.h"
-#include "bk-ledger/common/bookie_list.h"
+#include "bk-ledger/common/bookie/bookie_list.h"
 
 bool
 bookie_is_known(struct bk_runtime *s, const char *id)

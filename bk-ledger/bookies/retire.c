@@ -9,8 +9,8 @@
 
 #include "bk-ledger/bookies/retire_check.h"
 #include "bk-ledger/bookies/retire_local.h"
-#include "bk-ledger/common/admin_command.h"
-#include "bk-ledger/common/repair_state.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/repair_state.h"
 #include "bk-ledger/integrity/rate_plan.h"
 #include "bk-ledger/integrity/repair_batch.h"
 #include "bk-ledger/repair/service/audit.h"

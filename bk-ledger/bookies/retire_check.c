@@ -5,11 +5,11 @@
  */
 #include "bk-ledger/bookies/retire_check.h"
 
-#include "bk-ledger/common/admin_command.h"
-#include "bk-ledger/common/bookie_list.h"
-#include "bk-ledger/common/ensemble_need.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/bookie_list.h"
+#include "bk-ledger/common/bookie/ensemble_need.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/reply_fields.h"
 #include "bk-ledger/ledgers/disk_usage.h"
 
 #include "client/core/lost.h"

@@ -1,8 +1,8 @@
 /* scrub.c - sends the scrub admin command and reports its result. */
 #include "bk-ledger/bookies/scrub.h"
 
-#include "bk-ledger/common/admin_command.h"
-#include "bk-ledger/common/reply_fields.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 
 #include "base/log/log.h"
 

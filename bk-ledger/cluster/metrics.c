@@ -4,13 +4,13 @@
  * The output suits the textfile collector of the Prometheus node exporter. With
  * --http, the command serves a single HTTP request under inetd.
  */
-#include "bk-ledger/common/bookie_speed.h"
+#include "bk-ledger/common/bookie/bookie_speed.h"
+#include "bk-ledger/common/bookie/repair_state.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/dead_shippers.h"
 #include "bk-ledger/common/last_backup.h"
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/repair_state.h"
 
 #include "config/opt/common.h"
 #include "daemon/inetd.h"

@@ -3,11 +3,11 @@
  * or as a service, or raises their number of copies. It also shows, enables and
  * disables cluster-wide repair.
  */
+#include "bk-ledger/common/bookie/repair_state.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/check.h"
 #include "bk-ledger/integrity/copies.h"

@@ -4,9 +4,9 @@
  */
 #include "bk-ledger/status/checks.h"
 
-#include "bk-ledger/common/admin_command.h"
+#include "bk-ledger/common/bookie/admin_command.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 #include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/reply_fields.h"
 
 #include "format/print/gc_cause.h"
 #include "loop/rpc/rpc.h"

@@ -7,7 +7,7 @@
  */
 #include "bk-ledger/status/checks.h"
 
-#include "bk-ledger/common/reply_fields.h"
+#include "bk-ledger/common/bookie/reply_fields.h"
 #include "config/keys/trust_config.h"
 
 #include <inttypes.h>

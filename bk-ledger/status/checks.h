@@ -8,8 +8,8 @@
 #ifndef LEDGER_CHECKS_H
 #define LEDGER_CHECKS_H
 
-#include "bk-ledger/common/bookie_list.h"
-#include "bk-ledger/common/ensemble_need.h"
+#include "bk-ledger/common/bookie/bookie_list.h"
+#include "bk-ledger/common/bookie/ensemble_need.h"
 #include "bk-ledger/status/health.h"
 
 /* What "bk-ledger balance" would do. It is worked out when a check first needs it. */

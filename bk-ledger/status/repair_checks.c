@@ -15,9 +15,9 @@
  */
 #include "bk-ledger/status/checks.h"
 
-#include "bk-ledger/common/bookie_speed.h"
+#include "bk-ledger/common/bookie/bookie_speed.h"
+#include "bk-ledger/common/bookie/repair_state.h"
 #include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/repair_state.h"
 #include "bk-ledger/repair/check/check_queue.h"
 #include "bk-ledger/repair/check/exposure.h"
 #include "bk-ledger/status/few_copies.h"

@@ -1,7 +1,7 @@
 /* speed_check.c - names the bookies that are much slower than the others. */
 #include "bk-ledger/status/checks.h"
 
-#include "bk-ledger/common/bookie_speed.h"
+#include "bk-ledger/common/bookie/bookie_speed.h"
 
 #include <inttypes.h>
 

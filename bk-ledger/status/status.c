@@ -4,7 +4,7 @@
  * This file checks the metadata store and runs the other checks. After the
  * first error of the store, the remaining checks are skipped.
  */
-#include "bk-ledger/common/bookie_speed.h"
+#include "bk-ledger/common/bookie/bookie_speed.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/status/checks.h"

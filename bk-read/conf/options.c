@@ -7,7 +7,7 @@
 #include "config/keys/password.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
-#include "config/opt/timestamp.h"
+#include "config/opt/value/timestamp.h"
 #include "connect/operand.h"
 #include "connect/runtime.h"
 #include "format/topic_name.h"

@@ -7,7 +7,7 @@
 #include "hub-sub/conf/steer_options.h"
 
 #include "base/id_set.h"
-#include "config/opt/id_list.h"
+#include "config/opt/value/id_list.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <string.h>

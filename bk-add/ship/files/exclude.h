@@ -2,7 +2,7 @@
 #ifndef ADD_EXCLUDE_H
 #define ADD_EXCLUDE_H
 
-#include "bk-add/ship/files/ship_options.h"
+#include "bk-add/ship/follow/ship_options.h"
 
 /* Return whether `path` is an excluded file, or a rotated version of one. */
 bool exclude_names(const struct input_options *in, const char *path);

@@ -2,7 +2,7 @@
 #ifndef ADD_OTHER_HOSTS_H
 #define ADD_OTHER_HOSTS_H
 
-#include "bk-add/ship/files/ship_options.h"
+#include "bk-add/ship/follow/ship_options.h"
 #include "client/name/named_log.h"
 
 /* The state that the searches of a process share. It starts as zeros. */

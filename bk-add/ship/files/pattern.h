@@ -2,7 +2,7 @@
 #ifndef ADD_PATTERN_H
 #define ADD_PATTERN_H
 
-#include "bk-add/ship/files/ship_options.h"
+#include "bk-add/ship/follow/ship_options.h"
 #include "bk-add/ship/source/watch.h"
 
 struct pattern;

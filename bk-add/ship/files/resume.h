@@ -10,8 +10,8 @@
 #define ADD_RESUME_H
 
 #include "bk-add/ship/content/origin.h"
-#include "bk-add/ship/files/follow.h"
 #include "bk-add/ship/files/other_hosts.h"
+#include "bk-add/ship/follow/follow.h"
 #include "connect/runtime.h"
 
 struct resume;

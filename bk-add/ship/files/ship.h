@@ -16,7 +16,7 @@
 #ifndef ADD_SHIP_H
 #define ADD_SHIP_H
 
-#include "bk-add/ship/files/ship_options.h"
+#include "bk-add/ship/follow/ship_options.h"
 
 /* Store the lines that the logs of o->source lack, or with -n, count their
  * bytes. Report errors, and return an exit status. */

@@ -3,8 +3,8 @@
 #define ADD_SHIPPER_H
 
 #include "bk-add/ship/content/origin.h"
-#include "bk-add/ship/files/follow.h"
 #include "bk-add/ship/files/other_hosts.h"
+#include "bk-add/ship/follow/follow.h"
 #include "bk-add/writer/append/waiting.h"
 
 struct pattern;

@@ -3,7 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/os/thread.h"
-#include "client/core/packer.h"
+#include "client/core/add/packer.h"
 #include "config/opt/common.h"
 
 #include <fcntl.h>

@@ -9,7 +9,7 @@
 
 #include "bk-ledger/repair/copy/repair_space.h"
 
-#include "client/core/batch_add.h"
+#include "client/core/add/batch_add.h"
 #include "client/core/placement.h"
 
 #include <stdlib.h>

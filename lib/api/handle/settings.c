@@ -6,7 +6,7 @@
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
 #include "config/opt/config.h"
-#include "config/opt/timestamp.h"
+#include "config/opt/value/timestamp.h"
 
 #include <errno.h>
 

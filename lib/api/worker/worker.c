@@ -3,7 +3,7 @@
 
 #include "client/subscriber/receipts.h"
 #include "config/keys/keyring_file.h"
-#include "config/opt/retry_delay.h"
+#include "config/opt/value/retry_delay.h"
 #include "format/print/sub_settings.h"
 
 #include <bsd/string.h>

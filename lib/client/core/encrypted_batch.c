@@ -1,7 +1,7 @@
 /* encrypted_batch.c - encrypts batches of entries, and decrypts their entries. */
 #include "client/core/encrypted_batch.h"
 
-#include "client/core/packer.h"
+#include "client/core/add/packer.h"
 
 #include <sys/param.h>
 

@@ -21,7 +21,7 @@
 #include "config/opt/config.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/opt_type.h"
-#include "config/opt/timestamp.h"
+#include "config/opt/value/timestamp.h"
 #include "env/env.h"
 
 #include <bsd/string.h>

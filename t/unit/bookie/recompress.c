@@ -4,7 +4,7 @@
  */
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/jobs/packer.h"
-#include "bk-bookied/store/store_tasks.h"
+#include "bk-bookied/store/maintenance/store_tasks.h"
 #include "t/lib/disk_fault.h"
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"

@@ -1,5 +1,5 @@
 /* timestamp.c - tests the parser of points in time. */
-#include "config/opt/timestamp.h"
+#include "config/opt/value/timestamp.h"
 
 #include "format/format.h"
 #include "t/lib/tap.h"

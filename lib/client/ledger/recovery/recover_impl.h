@@ -2,7 +2,7 @@
 #ifndef BK_RECOVER_IMPL_H
 #define BK_RECOVER_IMPL_H
 
-#include "client/core/add_pipeline.h"
+#include "client/core/add/add_pipeline.h"
 #include "client/core/credentials.h"
 #include "client/core/lac.h"
 #include "client/ledger/recovery/recover.h"

@@ -3,7 +3,7 @@
 #define BK_WRITER_IMPL_H
 
 #include "base/pin.h"
-#include "client/core/add_pipeline.h"
+#include "client/core/add/add_pipeline.h"
 #include "client/core/watch.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/writer/writer.h"

@@ -1,0 +1,147 @@
+/* follow_impl.h - the declarations that the parts of follow.h share. */
+#ifndef ADD_FOLLOW_IMPL_H
+#define ADD_FOLLOW_IMPL_H
+
+#include "bk-add/ship/follow/follow.h"
+#include "bk-add/ship/history/history.h"
+#include "format/split/line_dater.h"
+
+/* The pause after a failure to read a file or the log. */
+#define ERROR_PAUSE (2 * BK_SECOND)
+
+/* The state that is needed only while a generation is being read. */
+struct reader {
+	struct generation *g;
+	struct bk_splitter *splitter;
+	int64_t offset; /* Where the next read starts. */
+	/* The offset at which to give the other generations a turn. */
+	int64_t limit;
+	bool contested; /* True if one of them was waiting at the last limit. */
+	bool ended;     /* True if nothing more may be read. */
+	bool awaits_record_end;
+	/* While a hole at `offset` is being skipped, this is the offset that was
+	 * reached, and otherwise -1. */
+	int64_t skipped;
+	struct sample stored; /* The last bytes that were stored. */
+};
+
+#define GROWTHS_MAX 8
+
+/* A record that a generation had reached the offset `end` at a monotonic time. */
+struct growth {
+	uint64_t generation;
+	int64_t end, time;
+};
+
+struct follow {
+	const struct options *o;
+	struct source source;
+	struct history *history; /* NULL without an import. */
+	struct reader *reader;
+	/* What --line-time and --multiline know of the generation `dated_generation`. */
+	struct bk_line_dater dater;
+	uint64_t dated_generation;
+	struct bk_runtime *runtime;
+	struct bk_ingest *feed;
+	struct bk_event *settled; /* Set while follow_settle() waits. */
+
+	struct bk_fiber *realign;
+	int realign_failures;
+	int64_t realign_due;
+	int64_t ledger_id, entry_id; /* The last entry that was stored. */
+	/* The generation that the log's current ledger can continue, or 0, and
+	 * the offset at which it does. */
+	uint64_t ledger_generation;
+	int64_t ledger_offset;
+	/* The newest generation at the last position, and whether it was rotated then. */
+	uint64_t recorded_generation;
+	bool is_rotation_recorded;
+	int64_t renewal_due; /* The monotonic time for a new position, or 0. */
+
+	/* True if the last entry that was returned had no delimiter. */
+	bool unterminated;
+	/* True if inotify has reported a change since the last refresh. */
+	bool notified;
+	/* True from a seek until the next line is requested. */
+	bool stale;
+	bool has_existed; /* True once a version of the file was known. */
+	bool needs_ledger, stopping, complete;
+	bool parked; /* True from follow_park() to follow_unpark(). */
+	void (*observer)(void *arg);
+	void *observer_arg;
+	/* The monotonic time at which a line was last stored. */
+	int64_t last_stored;
+	uint64_t *stored_lines;             /* See follow_count_lines(). */
+	struct growth growths[GROWTHS_MAX]; /* Oldest first. */
+	size_t ngrowths;
+	int exit;
+};
+
+/* The result of an attempt to obtain more input. */
+enum outcome { PROGRESS, AT_END, NOT_YET, FAILED };
+
+static inline enum outcome
+follow_wait_until(struct follow *f, int64_t due)
+{
+	watch_schedule(f->source.watch, &f->source.watcher, due);
+	return (NOT_YET);
+}
+
+static inline bool
+follow_is_importing(const struct follow *f)
+{
+	return (f->history != NULL && !history_is_finished(f->history));
+}
+
+/* follow_backlog.c */
+
+/* Remember the present sizes of the files that have unstored lines. */
+void follow_note_growth(struct follow *f);
+
+/* follow_choose.c */
+
+/* Return whether all that is left of `g` is a line without a delimiter. */
+bool follow_has_fragment(const struct follow *f, const struct generation *g);
+bool follow_has_successor(const struct source *s, const struct generation *g,
+    bool unread);
+/* Return the monotonic time from which a last line without a delimiter counts as
+ * complete, or BK_FOREVER. */
+int64_t follow_fragment_due(const struct follow *f, const struct generation *g);
+/* Set *next to the generation to read and return PROGRESS, if there is one. */
+enum outcome follow_choose(struct follow *f, struct generation **next);
+/* Like follow_choose(), but ignore the imported files. */
+enum outcome follow_choose_in_source(struct follow *f,
+    struct generation **next);
+/* Postpone the next return to `g`. */
+void follow_postpone(struct generation *g);
+
+/* follow_read.c */
+
+enum outcome follow_fail(struct follow *f, int status);
+bool follow_is_drained(const struct follow *f);
+void follow_mark_stored(struct follow *f);
+void follow_close_reader(struct follow *f);
+/* Read the bytes before the stored offset of `g`, and move that offset past the
+ * delimiter of the last entry, or past a hole. Return false if the file has changed. */
+bool follow_read_stored(struct follow *f, struct generation *g,
+    struct sample *stored);
+/* Get the record that waits for more lines at the end of the file, if there is one. */
+bool follow_last_record(struct follow *f, struct bk_split_entry *cut);
+enum outcome follow_obtain_more(struct follow *f);
+
+/* follow_renew.c */
+
+/* Note that the log has the position `p`, or the present one if `p` is NULL. */
+void follow_note_position(struct follow *f, const struct position *p);
+
+/* follow_report.c */
+
+/* Report what remains when there is nothing more to read. */
+void follow_report_rest(struct follow *f);
+
+/* follow_recall.c */
+
+/* Show some of the stored lines to the splitter of a run's first reader. */
+void follow_recall_records(struct follow *f);
+
+#endif

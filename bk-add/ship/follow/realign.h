@@ -1,0 +1,16 @@
+/*
+ * realign.h - compares a file with the lines that the log has of a generation,
+ * to find out where to continue after the file was shortened or edited.
+ */
+#ifndef ADD_REALIGN_H
+#define ADD_REALIGN_H
+
+#include "bk-add/ship/follow/stored.h"
+#include "bk-add/ship/source/source.h"
+
+/* Compare source->suspect with source->wanted, blocking. After an error, the result
+ * is ALIGN_DIFFERENT. */
+enum bk_status realign(const struct stored_log *log,
+    const struct source *source, struct alignment *result);
+
+#endif

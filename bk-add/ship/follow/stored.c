@@ -1,0 +1,80 @@
+/* stored.c - implements stored.h with the readers of named logs and ledgers. */
+#include "bk-add/ship/follow/stored.h"
+
+#include "bk-add/writer/append/backward.h"
+
+#include <string.h>
+
+enum bk_status
+stored_each_ledger(const struct stored_log *log,
+    bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
+    void *arg)
+{
+	struct progress start;
+	struct backward b;
+
+	backward_open(&b, log->s, log->o->target, DELETED_IS_SKIPPED);
+	while (backward_next(&b))
+		if (position_get_start(&b.meta, &start) &&
+		    !each(arg, b.at.ledger_id, &start))
+			break;
+	return (backward_close(&b));
+}
+
+struct line_callback {
+	const struct bk_framing_spec *framing;
+	void (*each)(void *arg, struct bk_bytes line);
+	void *arg;
+};
+
+static bool
+on_entry(void *arg, const struct bk_read_entry *entry)
+{
+	const struct line_callback *callback = arg;
+	const struct bk_framing_spec *f = callback->framing;
+	struct bk_bytes rest = entry->payload;
+	const uint8_t *end;
+
+	/* An earlier run may have used --multiline, even if this one does not. */
+	while (rest.len > 0 &&
+	    (end = memmem(rest.data, rest.len, f->delim, f->delim_len)) !=
+		NULL) {
+		size_t len = (size_t)(end - rest.data);
+
+		callback->each(callback->arg,
+		    (struct bk_bytes){rest.data, len});
+		rest = (struct bk_bytes){end + f->delim_len,
+		    rest.len - len - f->delim_len};
+	}
+	callback->each(callback->arg, rest);
+	return (true);
+}
+
+enum bk_status
+stored_each_line(const struct stored_log *log, int64_t ledger_id,
+    void (*each)(void *arg, struct bk_bytes line), void *arg)
+{
+	struct line_callback callback = {&log->o->feed.input.framing, each,
+	    arg};
+	struct bk_read_options options = {0};
+	struct bk_reader *reader;
+	enum bk_status status = bk_reader_open(&log->s->client, ledger_id,
+	    &log->o->params.password, &reader);
+	int64_t last;
+
+	if (status != BK_OK)
+		return (status);
+	last = bk_reader_lac(reader);
+	if (!bk_reader_closed(reader) && ledger_id == log->ledger_id) {
+		options.unconfirmed = true;
+		last = log->entry_id;
+	}
+	if (bk_ledger_meta_custom(bk_reader_meta(reader), BK_ENCRYPT_MARK) !=
+	    NULL)
+		options.keyring = log->o->params.keyring;
+	if (last >= 0)
+		status = bk_reader_scan(reader, 0, last, &options, on_entry,
+		    &callback);
+	bk_reader_free(reader);
+	return (status);
+}

@@ -1,0 +1,31 @@
+/*
+ * stored.h - reads back the lines that a named log has of its input files.
+ *
+ * Like fs.h, this interface has a second implementation in t/sim/histories. Both
+ * functions block.
+ */
+#ifndef ADD_STORED_H
+#define ADD_STORED_H
+
+#include "bk-add/ship/follow/ship_options.h"
+#include "bk-add/writer/position/position.h"
+#include "connect/runtime.h"
+
+struct stored_log {
+	struct bk_runtime *s;
+	const struct options *o;
+	/* The last entry that this process has stored, or -1. Its ledger may
+	 * still be open. */
+	int64_t ledger_id, entry_id;
+};
+
+/* Call each() for the ledgers that were filled from a file, newest first, until it
+ * returns false. `start` is their generation at the first entry. */
+enum bk_status stored_each_ledger(const struct stored_log *log,
+    bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
+    void *arg);
+/* Call each() for the lines of a ledger, in order. A record has several. */
+enum bk_status stored_each_line(const struct stored_log *log, int64_t ledger_id,
+    void (*each)(void *arg, struct bk_bytes line), void *arg);
+
+#endif
