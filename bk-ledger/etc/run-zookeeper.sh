@@ -9,7 +9,7 @@ run=/run/bk-zookeeper
 jars=/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar
 
 print_configuration() {
-	local i
+	local i hosts=("${machines[@]%:*}")
 	cat <<-END
 		dataDir=$data
 		clientPort=$own_port
@@ -24,13 +24,15 @@ print_configuration() {
 		autopurge.purgeInterval=1
 		autopurge.snapRetainCount=3
 		admin.enableServer=false
-		# The host's own name may resolve to 127.0.1.1.
 		quorumListenOnAllIPs=true
 		# A standalone server would start without data.
 		standaloneEnabled=false
 	END
-	for i in "${!machines[@]}"; do
-		echo "server.$((i + 1))=${machines[i]%:*}:$quorum_port:$election_port"
+	# A server tells the others its own address, and its name may resolve to 127.0.1.1.
+	# They ignore a wildcard, and use the name from their own configuration.
+	hosts[own_id - 1]=0.0.0.0
+	for i in "${!hosts[@]}"; do
+		echo "server.$((i + 1))=${hosts[i]}:$quorum_port:$election_port"
 	done
 	! has_quorum_password ||
 	    printf 'quorum.auth.%s=true\n' enableSasl learnerRequireSasl serverRequireSasl

@@ -82,17 +82,23 @@ etc_files() {
 }
 
 check_configuration() {
-	local setting
+	local setting host
 	ssh two cat /run/bk-zookeeper/zoo.cfg >zoo.cfg
 	for setting in dataDir=/var/lib/bk-zookeeper autopurge.purgeInterval=1 \
-	    server.1=one:2888:3888 server.2=three:2888:3888 server.3=two:2888:3888; do
+	    server.1=one:2888:3888 server.2=three:2888:3888 server.3=0.0.0.0:2888:3888; do
 		grep -x $setting zoo.cfg
 	done
 	[ "$(ssh two cat /var/lib/bk-zookeeper/myid)" = 3 ]
+	# The others must connect to the server with the lowest id.
+	ssh one systemctl restart bk-zookeeper
+	for host in "${servers[@]}"; do
+		wait_until 120 serves "$host"
+	done
 	run ! ssh two ': <>/dev/tcp/127.0.0.1/8080'
 	# ZooKeeper's default limit is 60 connections.
 	ssh two 'for i in {1..100}; do exec {fd}<>/dev/tcp/127.0.0.1/2181; done
 	    echo srvr >&$fd; grep Mode: <&$fd'
+	ssh two "$(display bk-server.8 EXAMPLES)"
 	[ "$(ssh two "bk-ledger bookies -o '%i %a\n'" | xargs)" = \
 	    'one:3181 one:3181 three:3181 three:3181 two:3181 two:3181' ]
 }
