@@ -155,3 +155,50 @@ follows_tour() {
 	await_health
 	ssh one 'for log in single double; do bk-read $log | cmp - <(seq 1000); done'
 }
+
+# on_each COMMANDS
+on_each() {
+	local host
+	for host in "${servers[@]}"; do
+		ssh "$host" "$1"
+	done
+}
+
+empty_zookeeper() {
+	on_each "$(procedure 'RESTORING METADATA')"
+	on_each "$(procedure 'Emptying the ZooKeeper of bk-server')"
+	on_each 'systemctl start bk-zookeeper'
+	wait_until 300 serves one
+}
+
+# After a restore, all units start, and bk-users can read but not write.
+check_restored() {
+	on_each "$(display bk-operate.7 'After either procedure' 3)"
+	wait_until 300 ssh two hub-sub -s me --lag jobs
+	[ "$(ssh two hub-sub -s me --peek jobs)" = job ]
+	machines user three bk-read numbers | cmp - <(seq 1000)
+	run -77 machines user three bk-add -m line numbers
+}
+
+@test "three servers are restored from a dump, and then from a backup" {
+	boot "${servers[@]}"
+	follow 'Creating three servers'
+	ssh three usermod -aG bk-users alice
+	wait_until 300 ssh one hub-sub -s me -c 0 jobs
+	ssh one 'seq 1000 | bk-add numbers; hub-pub -m job jobs
+	    bk-ledger backup /srv/backup; bk-ledger dump >/srv/ledgers.dump'
+
+	empty_zookeeper
+	ssh one "cd /srv; $(procedure 'From a dump')"
+	on_each "$(procedure 'After either procedure')"
+	ssh one bk-server init
+	check_restored
+
+	empty_zookeeper
+	ssh one bk-ledger cluster init
+	on_each 'mv /var/lib/bk-bookied/* "$(mktemp -d)"; systemctl start bk-bookied'
+	ssh one bk-server init
+	ssh one "$(procedure 'Restoring a backup')"
+	check_restored
+	await_health
+}

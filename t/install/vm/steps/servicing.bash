@@ -28,7 +28,7 @@ prints 0 systemctl show -P NRestarts hub-sub@jobs
 works
 
 # Root runs the bookie by hand, and then gives it another disk.
-systemctl stop bk-bookied.socket bk-bookied
+follow quoted 'Adding a disk' 'systemctl stop'
 bk-bookied --daemon --pidfile /run/by-hand.pid
 bk-add -m 'by hand' other
 pid=$(cat /run/by-hand.pid)
