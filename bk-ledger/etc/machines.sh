@@ -41,9 +41,10 @@ ledger() {
 	/usr/local/bin/bk-ledger "$1" "${ledger_options[@]}" "${@:2}"
 }
 
-# setting NAME FORMAT: prints the value (%v) of a setting, or its source (%w).
+# setting NAME FORMAT: prints the value (%v) of a setting, or its source (%w). An invalid
+# value of another setting is reported, but must not keep ZooKeeper from starting.
 setting() {
-	ledger config -q -o "%n $2\n" | sed -n "s/^$1 //p"
+	{ ledger config -q -o "%n $2\n" || :; } | sed -n "s/^$1 //p" | grep .
 }
 
 # parse_machines HOST[:PORT]...: sets the array $machines to the sorted HOST:PORT pairs.
@@ -89,8 +90,8 @@ ids_matching() {
 	done | uniq
 }
 
-# Sets $own_id, $own_host and $own_port. The list may have this machine's host name, one of
-# its addresses, or else its name with or without a domain.
+# Sets $own_id, $own_host and $own_port. The list may name this machine by its host name,
+# with or without the domain, or by one of its addresses.
 find_own_entry() {
 	local name=${HOSTNAME,,} addresses
 	read -ra addresses < <(hostname -I 2>/dev/null) || :
@@ -109,9 +110,19 @@ has_store() {
 }
 
 require_packages() {
-	[ -x /usr/local/sbin/bk-bookied ] || die 69 'bk-bookied is not installed'
-	command -v java >/dev/null ||
-	    die 69 "Java is missing; install ZooKeeper with 'apt-get install zookeeper'"
+	[[ -x /usr/local/sbin/bk-bookied && -x /usr/local/sbin/hub-relay ]] ||
+	    die 69 'a server needs bk-bookied and hub-relay; install bk-bookie and bk-hub'
+	[ -e /usr/share/java/zookeeper.jar ] || grep -qsw -e -cp /etc/bk/zookeeper.env ||
+	    die 69 "ZooKeeper is missing; install it with 'apt-get install zookeeper'"
+}
+
+# bookie_id INSTANCE: prints the id in this bookie's cookie, if it has data. The first bookie
+# has the instance ''.
+bookie_id() {
+	local cookie
+	cookie=$(/usr/local/sbin/bk-bookied -C /etc/bk/config ${1:+--instance "$1"} --inspect \
+	    2>/dev/null | awk -F '\t' '$1 == "cookie" && !n++ { print $2 }') || :
+	[ -z "$cookie" ] || sed -n 's/^bookieHost: *"\([A-Za-z0-9._:-]*\)"$/\1/p' "$cookie"
 }
 
 has_quorum_password() {
@@ -131,9 +142,13 @@ require_same_membership() {
 		"$(membership); restore the setting 'cluster', the host name and the keys"
 }
 
-# Without these files, ZooKeeper copies the data from a majority before it votes.
+has_data() {
+	compgen -G "$data/version-2/snapshot.*" >/dev/null
+}
+
+# Any other server copies the data from a majority before it votes.
 may_vote() {
-	[ -e $data/initialize ] || compgen -G "$data/version-2/snapshot.*" >/dev/null
+	has_data || [ -e $data/initialize ]
 }
 
 # Our own server holds a lock on its directory.
@@ -156,6 +171,7 @@ require_free_ports() {
 check_machine() {
 	read_machines
 	find_own_entry
+	require_packages
 	require_same_membership
 	is_running || require_free_ports
 }

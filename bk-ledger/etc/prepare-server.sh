@@ -17,20 +17,17 @@ add_setting() {
 	mv $own_settings.new $own_settings
 }
 
-# keep_id SETTING [OPTION...]: if this bookie has data, sets its id to the one in its cookie.
+# keep_id SETTING INSTANCE: if this bookie has data, sets its id to the one in its cookie.
 keep_id() {
-	local cookie id
-	cookie=$(/usr/local/sbin/bk-bookied -C /etc/bk/config "${@:2}" --inspect 2>/dev/null |
-	    awk -F '\t' '$1 == "cookie" && !n++ { print $2 }') || :
-	[ -n "$cookie" ] || return 0
-	id=$(sed -n 's/^bookieHost: *"\([A-Za-z0-9._:-]*\)"$/\1/p' "$cookie")
+	local id
+	id=$(bookie_id "$2")
 	[[ -z $id || $id = "$own_host":* ]] || add_setting "$1" "$id"
 }
 
 # A further bookie of bk-cluster has only a Unix socket, so it needs a port.
 prepare_further_bookie() {
 	local scope=bk-bookied@$1 port=3182
-	keep_id "$scope.id" --instance "$1"
+	keep_id "$scope.id" "$1"
 	[[ $1 = *[!0-9]* ]] && ! grep -qsF "$scope.listen" /etc/bk/config || return 0
 	while [ -e /var/lib/bk-bookied-$port ] || grep -qsw $port $own_settings /etc/bk/config; do
 		port=$((port + 1))
@@ -38,25 +35,30 @@ prepare_further_bookie() {
 	add_setting "$scope.listen" $port
 }
 
+write_settings() {
+	local dir name
+	mkdir -p "${own_settings%/*}"
+	exec 9<"${own_settings%/*}"
+	flock 9
+	keep_id id ''
+	add_setting advertise "$own_host"
+	for dir in /var/lib/bk-bookied-*/; do
+		name=${dir#/var/lib/bk-bookied-}
+		[ ! -d "$dir" ] || prepare_further_bookie "${name%/}"
+	done
+	sync "${own_settings%/*}"
+}
+
+# The bookie starts even if ZooKeeper is refused, so its settings come first. The bookies
+# of a growing cluster need their old settings until it has moved.
 umask 022
+read_machines
+find_own_entry
+has_store || write_settings
 check_machine
-require_packages
 
 # The mark travels with the keys, and makes "bk-server create" refuse on a replacement.
 if [[ -d $keys && ! -e $keys/started ]] && may_vote; then
 	touch "$keys/started"
 	sync "$keys"
 fi
-
-# The bookies of a growing cluster need their old settings until it has moved.
-! has_store || exit 0
-mkdir -p "${own_settings%/*}"
-exec 9<"${own_settings%/*}"
-flock 9
-keep_id id
-add_setting advertise "$own_host"
-for dir in /var/lib/bk-bookied-*/; do
-	name=${dir#/var/lib/bk-bookied-}
-	[ ! -d "$dir" ] || prepare_further_bookie "${name%/}"
-done
-sync "${own_settings%/*}"

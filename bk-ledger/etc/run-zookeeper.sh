@@ -70,7 +70,7 @@ may_vote || say "$data is empty, so this server waits until a majority of the ot
     "can send it the data; a new cluster needs 'bk-server create'"
 
 options=(-cp "$jars" -XX:+ExitOnOutOfMemoryError -Dzookeeper.db.autocreate=false
-    -Dzookeeper.electionPortBindRetry=0 -Dorg.slf4j.simpleLogger.defaultLogLevel=warn
+    -Dorg.slf4j.simpleLogger.defaultLogLevel=warn
     # This logger would warn about each client that disconnects.
     -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error)
 ! has_quorum_password || options+=("-Djava.security.auth.login.config=$run/logins")

@@ -10,7 +10,7 @@ make_scratch() {
 	trap 'rm -rf "$new"' EXIT
 }
 
-# install_keys DIR: moves those folders of keys to /etc/bk that it lacks, and removes DIR.
+# install_keys DIR: moves each folder of keys that /etc/bk lacks from DIR, and removes DIR.
 install_keys() {
 	local folder
 	for folder in client-keys server-keys; do
@@ -63,24 +63,21 @@ do_keys() {
 }
 
 # Every server gets the clients' keys too, so that they survive the loss of a machine.
-do_export() {
+export_keys() {
 	local folders=(client-keys)
-	[[ $1 = server || $1 = client ]] || die 64 "export needs 'server' or 'client', not '$1'"
 	[ "$1" = client ] || folders+=(server-keys)
 	[ -e "$keys" ] || die 66 "this machine has no $keys; see 'bk-server keys'"
-	[ ! -t 1 ] || die 64 "the output is secret; pipe it to 'ssh MACHINE bk-server import'"
 	# The checksum of gzip reveals an interrupted transfer.
 	tar -C "${keys%/*}" -cz "${folders[@]}"
 }
 
-do_import() {
+import_keys() {
 	local folder
-	[ ! -t 0 ] || die 64 "import reads the output of 'bk-server export' from a pipe"
 	! has_store || die 73 "this machine has its own cluster in $store;" \
 	    'see "Growing to three servers" in bk-operate(7)'
 	make_scratch
 	if ! tar -C "$new" -xz || [ ! -s "$new/client-keys/config" ]; then
-		die 65 "the input is not a whole output of 'bk-server export'; nothing was changed"
+		die 65 "the input is not the complete output of 'bk-server export'; nothing was changed"
 	fi
 	[ ! -e "$new/server-keys" ] || id bk &>/dev/null ||
 	    die 69 'the user bk is missing; install the bookie first'

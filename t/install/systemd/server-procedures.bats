@@ -55,7 +55,7 @@ has_everything() {
 } 2>read.log
 
 has_all_jobs() {
-	ssh "$worker" bk-read results >results && ! grep -vxFf results machines/shared/published
+	ssh "$worker" bk-read results >finished && ! grep -vxFf finished machines/shared/published
 }
 
 finish_work() {
@@ -74,10 +74,8 @@ power_off_and_reboot_each() {
 		[ "$host" = "$worker" ] || await_progress
 		machines boot "$host"
 		ssh "$host" bk-server wait
-		wait_until 300 serves "$host"
 		machines reboot "$host"
 		ssh "$host" bk-server wait
-		wait_until 300 serves "$host"
 		await_progress
 	done
 }
@@ -116,7 +114,11 @@ follows_tour() {
 	follow 'Replacing a machine'
 	follow 'Replacing a machine'
 	follows_tour 'Losing a machine' 2
-	wait_until 300 serves three
+	# The repetition has not accepted a later loss.
+	ssh three 'systemctl stop bk-bookied; mv /var/lib/bk-bookied /root'
+	run ! ssh three systemctl start bk-bookied
+	ssh three 'systemctl stop bk-bookied; rm -r /var/lib/bk-bookied; mv /root/bk-bookied /var/lib
+	    systemctl start bk-bookied'
 	ssh one systemctl start bk-compact bk-index
 	# With one more machine gone, the replacement must do its share.
 	machines kill one
@@ -138,10 +140,16 @@ follows_tour() {
 	await_progress
 	run -75 ssh one bk-server move
 	run -78 ssh one bk-server init
-	run_as_root < <(head -n 11 grow)
+	run_as_root < <(head -n 10 grow)
+	# The move is killed once the cluster exists in ZooKeeper.
+	ssh one 'setsid bk-server move & move=$!
+	    until bk-ledger cluster -C /dev/null --cluster zk://one,two,three/ledgers \
+		--auth-file "$(find /etc/bk -name writer.auth | head -n 1)"; do :; done 2>/dev/null
+	    kill -KILL -- -$move || :'
 	run_as_root <grow
 	[ "$(ssh two "bk-ledger bookies -o '%i\n'" | xargs)" = 'b2 local three:3181 two:3181' ]
 	[ "$(ssh two "bk-ledger list -o '%W\n'" | sort -u)" = 3 ]
+	excludes_strangers
 	await_progress
 	run_as_root <grow
 	power_off_and_reboot_each
@@ -150,8 +158,8 @@ follows_tour() {
 	ssh two bk-ledger bookie --retire --wait b2
 	from=two
 	replace one
-	run_as_root < <(procedure 'Replacing a machine' |
-	    sed 's/three/one/; 3d; $s/.*/bk-ledger bookie --retire --wait local/')
+	run_as_root < <(procedure 'Replacing a machine' | sed 's/three/one/')
+	ssh two bk-ledger bookie --retire --wait local
 	await_health
 	ssh one 'for log in single double; do bk-read $log | cmp - <(seq 1000); done'
 }

@@ -59,8 +59,8 @@ etc_files() {
 
 	ssh one bk-server export server >keys.tgz
 	etc_files two >before
-	refuses 65 'not a whole' two bk-server import < <(head -c -4 keys.tgz)
-	refuses 65 'not a whole' two bk-server import </dev/null
+	refuses 65 'not the complete' two bk-server import < <(head -c -4 keys.tgz)
+	refuses 65 'not the complete' two bk-server import </dev/null
 	etc_files two | diff before -
 	ssh two bk-server keys one two
 	etc_files two >before
@@ -73,16 +73,41 @@ etc_files() {
 	    admin.enableServer=false >/etc/other.cfg
 	    systemd-run -u other java -cp /usr/share/java/zookeeper.jar \
 		org.apache.zookeeper.server.ZooKeeperServerMain /etc/other.cfg'
-	wait_until 120 ssh two ': <>/dev/tcp/127.0.0.1/2181'
+	wait_until 120 ssh two 'exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; grep Mode: <&3'
+	ssh two 'ls -lR /var/lib/other /var/lib/zookeeper /etc/zookeeper' >before
 	refuses 78 'port 2181' two bk-server create
 	does_not_start two 'disable --now zookeeper'
+	ssh two 'ls -lR /var/lib/other /var/lib/zookeeper /etc/zookeeper' | diff before -
+	# The bookie starts in spite of the refusal, and needs its id.
+	ssh two grep -x "'advertise two'" /var/lib/bk-cluster/config
 	ssh one 'echo 10.0.0.2 two >>/etc/hosts'
 	refuses 73 'already runs on two' one bk-server create
 	ssh one '[ ! -e /var/lib/bk-zookeeper/initialize ]'
 }
 
+@test "one server without keys creates no cluster by itself, purges, and stops ZooKeeper last" {
+	boot one
+	ssh one 'echo cluster zk://one/ledgers >>/etc/bk/config'
+	run -0 ssh one bk-server create
+	[[ $output = *'firewall must close'* ]]
+	ssh one systemctl start bk-server
+	wait_until 120 ssh one 'journalctl -u bk-bookied | grep -F "cluster init"'
+	ssh one 'bk-server init; bk-add -E1 -W1 -A1 -m line log; systemctl stop bk-server'
+	ssh one 'journalctl -o cat _PID=1 | grep -oP "^Stopp(ed|ing) \K(bk|hub)-[a-z]+(?=.service)"' |
+	    tail -n 3 | xargs >order
+	[ "$(<order)" = 'bk-zookeeper bk-zookeeper bk-server' ]
+
+	ssh one 'cd /var/lib/bk-zookeeper/version-2
+	    for n in 1 2 3; do cp -p snapshot.0 snapshot.$n; done
+	    echo hub-relay.shards many >>/etc/bk/config; systemctl start bk-zookeeper'
+	wait_until 120 ssh one '[ ! -e /var/lib/bk-zookeeper/version-2/snapshot.0 ]'
+	ssh one 'systemctl stop bk-zookeeper; sed -i \$d /etc/bk/config; rm -r /var/lib/bk-zookeeper'
+	refuses 73 'bookie has data' one bk-server create
+	refuses 66 survivor one bk-server export data
+}
+
 check_configuration() {
-	local setting host
+	local setting
 	ssh two cat /run/bk-zookeeper/zoo.cfg >zoo.cfg
 	for setting in dataDir=/var/lib/bk-zookeeper autopurge.purgeInterval=1 \
 	    server.1=one:2888:3888 server.2=three:2888:3888 server.3=0.0.0.0:2888:3888; do
@@ -91,21 +116,19 @@ check_configuration() {
 	[ "$(ssh two cat /var/lib/bk-zookeeper/myid)" = 3 ]
 	# The others must connect to the server with the lowest id.
 	ssh one systemctl restart bk-zookeeper
-	for host in "${servers[@]}"; do
-		wait_until 120 serves "$host"
-	done
+	ssh two "$(display bk-server.8 EXAMPLES)"
+	serves one
 	run ! ssh two ': <>/dev/tcp/127.0.0.1/8080'
 	# ZooKeeper's default limit is 60 connections.
 	ssh two 'for i in {1..100}; do exec {fd}<>/dev/tcp/127.0.0.1/2181; done
 	    echo srvr >&$fd; grep Mode: <&$fd'
-	ssh two "$(display bk-server.8 EXAMPLES)"
 	[ "$(ssh two "bk-ledger bookies -o '%i %a\n'" | xargs)" = \
 	    'one:3181 one:3181 three:3181 three:3181 two:3181 two:3181' ]
 }
 
 # A machine with the right name, but with another quorum password or none, gets no data.
 check_stranger() {
-	refuses 77 '' one bk-ledger list -C /dev/null --cluster zk://one,two/ledgers
+	excludes_strangers
 	ssh three 'systemctl stop bk-server; cp -a /etc/bk/server-keys /root
 	    rm -r /var/lib/bk-zookeeper; printf %064d 0 >/etc/bk/server-keys/quorum.auth
 	    systemctl start bk-zookeeper'
@@ -136,8 +159,9 @@ check_emptied_majority() {
 	for host in two three; do
 		ssh $host 'rm -r /var/lib/bk-zookeeper'
 		refuses 73 'has been started' $host bk-server create
-		ssh $host 'mv /etc/bk/server-keys/started /root'
+		ssh $host 'mv /etc/bk/server-keys/started /var/lib/bk-bookied /root'
 		refuses 73 'already runs on one' $host bk-server create
+		ssh $host 'mv /root/bk-bookied /var/lib'
 	done
 	for host in two three; do
 		ssh $host 'sed -i "s/\$/ -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.FastLeaderElection=debug/" \
@@ -168,6 +192,7 @@ check_emptied_majority() {
 	check_stranger
 	check_changed_list
 	check_emptied_majority
+	follow 'Recovering ZooKeeper' 5
 	follow 'Recovering ZooKeeper'
 	await_health
 	ssh three 'bk-read numbers | cmp - <(seq 1000)'

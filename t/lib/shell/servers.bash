@@ -74,6 +74,14 @@ has_logged() {
 	ssh "$1" 'journalctl -u bk-zookeeper' | grep -F -- "$2" >/dev/null
 }
 
+# Without the keys, a program can neither read nor change the metadata.
+excludes_strangers() {
+	local command
+	for command in 'bk-ledger list' 'bk-ledger cluster set lost-delay=1h' 'bk-add -m line log'; do
+		run -77 ssh two "$command -C /dev/null --cluster zk://one,two/ledgers"
+	done
+}
+
 is_healthy() {
 	ssh "${from:-one}" bk-ledger status >status.out 2>&1
 }
