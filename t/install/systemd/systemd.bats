@@ -363,3 +363,20 @@ cannot_start() {
 	grep -q 'systemd\[1]: Started bk-journal' ours
 	run -1 grep sample ours
 }
+
+@test "a stop of bk-server leaves no socket that would start its servers again" {
+	machines create one
+	# Only the dependencies matter here, so the servers use the store of bk-cluster.
+	root 'systemctl mask bk-zookeeper
+	    printf "%s\n" [Service] ExecStart= ExecStart=/bin/true |
+		install -D -m 644 /dev/stdin /etc/systemd/system/bk-server.service.d/local.conf
+	    systemctl enable --now bk-bookied.socket hub-relay.socket'
+	for _ in 1 2; do
+		root 'systemctl start bk-server
+		    systemctl is-active {bk-bookied,hub-relay}.socket
+		    hub-pub -m x news
+		    systemctl stop bk-server'
+		soon_prints '' 'systemctl list-jobs --no-legend'
+		prints '' 'systemctl list-units --no-legend --state=active "bk-bookied*" "hub-*"'
+	done
+}
