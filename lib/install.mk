@@ -144,10 +144,12 @@ uninstall:
 	$(if $(is_live),$(reload_units))
 	$(if $(is_live),$(refresh_libraries))
 
-unit_files = $(filter %.service %.socket %.timer,$(notdir $(shipped)))
-stop_units = [ ! -d /run/systemd/system ] || [ ! -e $(UNITDIR)/bk-bookied.service ] || \
-	{ systemctl stop $(patsubst %,'%',$(subst @,@*,$(unit_files))) && \
-	systemctl --quiet disable $(unit_files); }
+# systemctl fails for a missing unit, and an earlier release has installed fewer units.
+installed_units = $(notdir $(wildcard $(addprefix $(UNITDIR)/, \
+	$(filter %.service %.socket %.timer,$(notdir $(shipped))))))
+stop_units = [ ! -d /run/systemd/system ] || [ -z '$(installed_units)' ] || \
+	{ systemctl stop $(patsubst %,'%',$(subst @,@*,$(installed_units))) && \
+	systemctl --quiet disable $(installed_units); }
 
 # Packaging. The same commit gives the same bytes.
 

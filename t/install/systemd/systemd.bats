@@ -380,3 +380,12 @@ cannot_start() {
 		prints '' 'systemctl list-units --no-legend --state=active "bk-bookied*" "hub-*"'
 	done
 }
+
+@test "make uninstall removes an earlier release, which lacks some units" {
+	boot_cluster
+	root 'rm /usr/local/lib/systemd/system/bk-{server,zookeeper}.service
+	    systemctl daemon-reload
+	    make -s -C /usr/src/bk uninstall BUILD=/usr/src/build'
+	prints '' 'systemctl list-units --no-legend --state=active "bk-*" "hub-*"'
+	prints '' 'find /usr/local /etc/systemd ! -type d \( -name "*bk*" -o -name "hub-*" \)'
+}
