@@ -313,7 +313,7 @@ cannot_start() {
 	    bk-add -m saved app
 	    systemctl start bk-backup
 	    bk-ledger delete -y app"
-	root "$(display bk-operate.7 'Restoring a backup' 3)"
+	root "$(display bk-operate.7 'Restoring a backup' 2)"
 	prints saved 'bk-read app'
 	soon_prints active "systemctl is-active $units | uniq"
 	root 'systemctl start bk-backup'
