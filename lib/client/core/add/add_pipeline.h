@@ -32,9 +32,9 @@
 #define BK_ADD_PIPELINE_H
 
 #include "client/core/add/batch_add.h"
+#include "client/core/add/outlier_range.h"
 #include "client/core/add/packer.h"
 #include "client/core/speed_test.h"
-#include "client/ledger/outliers.h"
 #include "quorum/quorum.h"
 
 struct bk_pipeline;

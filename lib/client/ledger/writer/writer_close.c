@@ -14,6 +14,7 @@
  */
 #include "client/ledger/writer/writer_impl.h"
 
+#include "client/ledger/outliers.h"
 #include "client/ledger/parked.h"
 #include "meta/underrep/underrep.h"
 

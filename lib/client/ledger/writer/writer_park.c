@@ -13,6 +13,7 @@
 #include "client/core/credentials.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
+#include "client/ledger/outliers.h"
 #include "client/ledger/parked.h"
 #include "client/ledger/writer/writer_impl.h"
 #include "crypto/encrypt.h"
