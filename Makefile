@@ -371,7 +371,8 @@ shared = -shared -Wl,-soname,$(@F),-Bsymbolic-functions,--gc-sections \
 $(private_shared): $(private_objects) $(BUILD)/sources $(BUILD)/exports
 	$(call link_program,$(call shared,$(BUILD)/exports))
 
-# The writer's library likewise exports only what the four programs use.
+# The writer's library likewise exports only what the four programs use. They load the
+# private library themselves, so it needs no run path.
 $(BUILD)/writer-exports: $(filter-out $(spared_objects), \
     $(foreach p,$(writers),$(call own_objects,$p))) $(writer_objects)
 	$(call step,NM) { $(NM) -uP $(filter-out $(writer_objects),$^); \
@@ -380,7 +381,7 @@ $(BUILD)/writer-exports: $(filter-out $(spared_objects), \
 	    if ($$1 in used) print $$1 ";" } END { print "local: *; };" }' >$@
 
 $(writer_shared): $(writer_objects) $(private_shared) $(BUILD)/writer-exports
-	$(call link_program,$(call shared,$(BUILD)/writer-exports) $(call runpath,.))
+	$(call link_program,$(call shared,$(BUILD)/writer-exports))
 
 $(BUILD)/lib/libbkwire.a: $(call object,$(wire_sources)) $(BUILD)/sources
 	$(archive)

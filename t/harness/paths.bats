@@ -18,13 +18,13 @@ missing_paths() {
 	    }' "$@"
 }
 
-# The tests in this folder make up trees of their own, and three others name built programs.
+# The tests in this folder make up trees of their own, and four others name built programs.
 @test "each path that the tree mentions exists" {
 	local files
 	cd "$top"
 	mapfile -t files < <(grep -rIl / Makefile README .ci .debian lib man bk-* hub-* t |
 	    grep -vE '^t/harness/[^/]*\.bats|^\.debian/changelog' |
-	    grep -vE '/Durable\.java|/report\.py|/powerloss/meta\.c')
+	    grep -vE '/Durable\.java|/report\.py|/powerloss/(meta|bookie)\.c')
 	run -0 missing_paths "${files[@]}"
 	[ -z "$output" ] || fail "$output"
 }
