@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #define POLL (5 * BK_MS)
-/* This directory exists on the machines that run the unit bk-zookeeper. */
-#define SUPPLIED_DATA "/var/lib/bk-zookeeper"
+/* Only the servers of a cluster that bk-server has secured have this file. */
+#define QUORUM_PASSWORD "/etc/bk/server-keys/quorum.auth"
 
 static void
 ignore(void *arg)
@@ -51,7 +51,7 @@ fix_zookeeper(struct health *h, const char *where)
 {
 	char note[128];
 
-	if (access(SUPPLIED_DATA, F_OK) == 0) {
+	if (access(QUORUM_PASSWORD, F_OK) == 0) {
 		health_fix(h, "systemctl restart bk-zookeeper", where);
 	} else {
 		(void)snprintf(note, sizeof(note),

@@ -74,10 +74,12 @@ etc_files() {
 	    systemd-run -u other java -cp /usr/share/java/zookeeper.jar \
 		org.apache.zookeeper.server.ZooKeeperServerMain /etc/other.cfg'
 	wait_until 120 ssh two 'exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; grep Mode: <&3'
-	ssh two 'ls -lR /var/lib/other /var/lib/zookeeper /etc/zookeeper' >before
+	# The other server creates its transaction log for any client.
+	other_files='find /var/lib/{other,zookeeper} /etc/zookeeper -type f ! -name "log.*" -ls'
+	ssh two "$other_files" >before
 	refuses 78 'port 2181' two bk-server create
 	does_not_start two 'disable --now zookeeper'
-	ssh two 'ls -lR /var/lib/other /var/lib/zookeeper /etc/zookeeper' | diff before -
+	ssh two "$other_files" | diff before -
 	# The bookie starts in spite of the refusal, and needs its id.
 	ssh two grep -x "'advertise two'" /var/lib/bk-cluster/config
 	ssh one 'echo 10.0.0.2 two >>/etc/hosts'
