@@ -116,13 +116,12 @@ require_packages() {
 	    die 69 "ZooKeeper is missing; install it with 'apt-get install zookeeper'"
 }
 
-# bookie_id INSTANCE: prints the id in this bookie's cookie, if it has data. The first bookie
-# has the instance ''.
-bookie_id() {
+# cookie_field NAME [INSTANCE]: prints a field of this bookie's cookie, if it has data.
+cookie_field() {
 	local cookie
-	cookie=$(/usr/local/sbin/bk-bookied -C /etc/bk/config ${1:+--instance "$1"} --inspect \
+	cookie=$(/usr/local/sbin/bk-bookied -C /etc/bk/config ${2:+--instance "$2"} --inspect \
 	    2>/dev/null | awk -F '\t' '$1 == "cookie" && !n++ { print $2 }') || :
-	[ -z "$cookie" ] || sed -n 's/^bookieHost: *"\([A-Za-z0-9._:-]*\)"$/\1/p' "$cookie"
+	[ -z "$cookie" ] || sed -n "s/^$1: *\"\([A-Za-z0-9._:-]*\)\"\$/\1/p" "$cookie"
 }
 
 has_quorum_password() {
@@ -137,6 +136,7 @@ membership() {
 }
 
 require_same_membership() {
+	may_vote || return 0
 	[[ ! -e $data/membership || $(<$data/membership) = "$(membership)" ]] ||
 	    die 78 "$data belongs to $(<$data/membership), but the settings describe" \
 		"$(membership); restore the setting 'cluster', the host name and the keys"
@@ -156,6 +156,13 @@ is_running() {
 	[ -d $data ] && ! flock --shared --nonblock $data true
 }
 
+# serves HOST:PORT: this ZooKeeper belongs to a quorum.
+serves() {
+	# shellcheck disable=SC2016 # for the inner shell
+	timeout 5 bash -c 'exec 3<>"/dev/tcp/${0/://}" && echo srvr >&3 &&
+	    grep -qE "^Mode: (leader|follower)" <&3' "$1" 2>/dev/null
+}
+
 require_free_ports() {
 	local port
 	for port in "$own_port" $quorum_port $election_port; do
@@ -172,6 +179,8 @@ check_machine() {
 	read_machines
 	find_own_entry
 	require_packages
+	[[ -e $keys || ! -e /etc/bk/client-keys ]] ||
+	    die 78 "this machine has only a client's keys; import 'bk-server export server'"
 	require_same_membership
 	is_running || require_free_ports
 }

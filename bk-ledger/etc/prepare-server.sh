@@ -17,10 +17,10 @@ add_setting() {
 	mv $own_settings.new $own_settings
 }
 
-# keep_id SETTING INSTANCE: if this bookie has data, sets its id to the one in its cookie.
+# keep_id SETTING [INSTANCE]: if this bookie has data, sets its id to the one in its cookie.
 keep_id() {
 	local id
-	id=$(bookie_id "$2")
+	id=$(cookie_field bookieHost "${2-}")
 	[[ -z $id || $id = "$own_host":* ]] || add_setting "$1" "$id"
 }
 
@@ -40,7 +40,7 @@ write_settings() {
 	mkdir -p "${own_settings%/*}"
 	exec 9<"${own_settings%/*}"
 	flock 9
-	keep_id id ''
+	keep_id id
 	add_setting advertise "$own_host"
 	for dir in /var/lib/bk-bookied-*/; do
 		name=${dir#/var/lib/bk-bookied-}

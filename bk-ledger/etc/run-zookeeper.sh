@@ -49,25 +49,45 @@ print_logins() {
 	echo "QuorumLearner { $module required username=\"bk\" password=\"$password\"; };"
 }
 
-# record NAME TEXT: creates this file in the data directory, unless it exists.
+# record NAME TEXT: writes this file of the data directory, unless it has the text.
 record() {
-	[ ! -e "$data/$1" ] || return 0
+	[[ ! -e $data/$1 || $(<"$data/$1") != "$2" ]] || return 0
 	echo "$2" >"$data/$1.new"
 	sync "$data/$1.new"
 	mv "$data/$1.new" "$data/$1"
 	sync $data
 }
 
+# ZooKeeper would replace this server's data with that of any majority. The bookie's cookie
+# shows which cluster the data belongs to.
+require_same_cluster() {
+	local machine ours theirs
+	ours=$(cookie_field instanceId)
+	[ -n "$ours" ] || return 0
+	for machine in "${machines[@]}"; do
+		serves "$machine" || continue
+		theirs=$(ledger cluster -q -o %I 2>&1) ||
+		    [[ $theirs = *'does not exist'* ]] || return 0
+		[[ $theirs != *"$ours"* ]] || return 0
+		die 78 "the running servers lack this machine's cluster, and" \
+		    "would erase its data; stop them, move their $data aside, and see" \
+		    '"Recovering ZooKeeper" in bk-operate(7)'
+	done
+}
+
 umask 077
 check_machine
 exec 9<$data
 flock --wait 5 9 || die 75 "another process uses $data"
+! has_data || has_store || require_same_cluster
+# A crash or a full disk can leave an empty log, which ZooKeeper cannot open.
+find $data -name 'log.*' -empty -delete
 record membership "$(membership)"
 record myid "$own_id"
 print_configuration >$run/zoo.cfg
 print_logins >$run/logins
 may_vote || say "$data is empty, so this server waits until a majority of the others" \
-    "can send it the data; a new cluster needs 'bk-server create'"
+    "can send it the data; only a cluster that is entirely new needs 'bk-server create'"
 
 options=(-cp "$jars" -XX:+ExitOnOutOfMemoryError -Dzookeeper.db.autocreate=false
     -Dorg.slf4j.simpleLogger.defaultLogLevel=warn

@@ -20,20 +20,31 @@ install_keys() {
 	sync /etc/bk
 }
 
+sorted_parts() {
+	tr ,/ '\n' | sort
+}
+
+# refuse_keys REASON
+refuse_keys() {
+	die 73 "$1; nothing was changed. If no cluster uses this machine's keys, move" \
+	    "/etc/bk/*-keys and $data aside, and start again"
+}
+
 # require_no_other_cluster URI: a line in /etc/bk/config would override the keys' setting.
 require_no_other_cluster() {
 	local source
 	source=$(setting cluster %w) || exit 78
 	[[ $source = 'built in' || $source = /var/lib/bk-cluster/* ||
-	    $(setting cluster %v) = "$1" ]] ||
+	    $(setting cluster %v | sorted_parts) = "$(sorted_parts <<<"$1")" ]] ||
 	    die 78 "$source names another cluster; remove that line first"
 }
 
 make_keys() {
 	local hosts=("${machines[@]%:2181}") uri password
 	uri=zk://$(IFS=, && echo "${hosts[*]}")/ledgers
-	[ ! -e /etc/bk/client-keys ] ||
-	    die 73 '/etc/bk/client-keys belongs to another cluster; nothing was changed'
+	[ ! -e /etc/bk/client-keys ] || refuse_keys "this machine has another cluster's keys"
+	! may_vote || die 73 'this server was created without keys; see "Securing a new cluster"' \
+	    'in bk-operate(7)'
 	require_no_other_cluster "$uri"
 	make_scratch
 	ledger cluster credentials "$new" --cluster "$uri" >/dev/null
@@ -57,7 +68,7 @@ do_keys() {
 	if [ ! -e "$keys" ]; then
 		make_keys
 	elif ! { has_quorum_password && read_machines && [ "${machines[*]}" = "$wanted" ]; }; then
-		die 73 "$keys belongs to another cluster; nothing was changed"
+		refuse_keys "$keys belongs to another cluster, $(setting cluster %v)"
 	fi
 	[ ! -e "$waiting_keys" ] || has_store || install_keys "$waiting_keys"
 }
@@ -77,14 +88,15 @@ import_keys() {
 	    'see "Growing to three servers" in bk-operate(7)'
 	make_scratch
 	if ! tar -C "$new" -xz || [ ! -s "$new/client-keys/config" ]; then
-		die 65 "the input is not the complete output of 'bk-server export'; nothing was changed"
+		die 65 "the input is not the complete output of 'bk-server export';" \
+		    'nothing was changed'
 	fi
 	[ ! -e "$new/server-keys" ] || id bk &>/dev/null ||
 	    die 69 'the user bk is missing; install the bookie first'
 	for folder in "$new"/*-keys; do
 		[ ! -e "/etc/bk/${folder##*/}" ] ||
 		    diff -r -x started "$folder" "/etc/bk/${folder##*/}" >/dev/null ||
-		    die 73 "/etc/bk/${folder##*/} differs from the new keys; nothing was changed"
+		    refuse_keys "/etc/bk/${folder##*/} differs from the new keys"
 		sync "$folder"/* "$folder"
 	done
 	require_no_other_cluster "$(sed -n 's/^cluster "\(.*\)"$/\1/p' "$new/client-keys/config")"

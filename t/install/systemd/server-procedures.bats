@@ -141,6 +141,13 @@ follows_tour() {
 	run -75 ssh one bk-server move
 	run -78 ssh one bk-server init
 	run_as_root < <(head -n 10 grow)
+	# An interrupted move has left a copy, and the old cluster has been used since.
+	new='-C /dev/null --cluster zk://one,two,three/ledgers'
+	new+=' --auth-file /etc/bk/new-keys/server-keys/writer.auth'
+	ssh one "bk-ledger cluster init $new; bk-ledger dump | bk-ledger load $new
+	    bk-ledger set --keep-time 9d single"
+	run -73 ssh one bk-server move
+	ssh one "$(sed -n 's/.*stale copy with: //p' <<<"$output") -y"
 	# The move is killed once the cluster exists in ZooKeeper.
 	ssh one 'setsid bk-server move & move=$!
 	    until bk-ledger cluster -C /dev/null --cluster zk://one,two,three/ledgers \

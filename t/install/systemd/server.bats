@@ -62,7 +62,9 @@ etc_files() {
 	refuses 65 'not the complete' two bk-server import < <(head -c -4 keys.tgz)
 	refuses 65 'not the complete' two bk-server import </dev/null
 	etc_files two | diff before -
-	ssh two bk-server keys one two
+	ssh one bk-server export client | ssh two bk-server import
+	refuses 78 'export server' two bk-server create
+	ssh two 'rm -r /etc/bk/client-keys; bk-server keys one two'
 	etc_files two >before
 	refuses 73 differs two bk-server import <keys.tgz
 	etc_files two | diff before -
@@ -101,8 +103,11 @@ etc_files() {
 
 	ssh one 'cd /var/lib/bk-zookeeper/version-2
 	    for n in 1 2 3; do cp -p snapshot.0 snapshot.$n; done
+	    install -o bk /dev/null log.9000fffff
 	    echo hub-relay.shards many >>/etc/bk/config; systemctl start bk-zookeeper'
 	wait_until 120 ssh one '[ ! -e /var/lib/bk-zookeeper/version-2/snapshot.0 ]'
+	wait_until 120 serves one
+	refuses 73 'created without keys' one bk-server keys one
 	ssh one 'systemctl stop bk-zookeeper; sed -i \$d /etc/bk/config; rm -r /var/lib/bk-zookeeper'
 	refuses 73 'bookie has data' one bk-server create
 	refuses 66 survivor one bk-server export data
@@ -135,9 +140,7 @@ check_stranger() {
 	    rm -r /var/lib/bk-zookeeper; printf %064d 0 >/etc/bk/server-keys/quorum.auth
 	    systemctl start bk-zookeeper'
 	wait_until 120 has_logged one 'Failed to authenticate using SASL'
-	ssh three 'systemctl stop bk-zookeeper; rm /etc/bk/server-keys/quorum.auth'
-	does_not_start three 'without a quorum password; restore'
-	ssh three 'rm /var/lib/bk-zookeeper/membership; systemctl start bk-zookeeper'
+	ssh three 'rm /etc/bk/server-keys/quorum.auth; systemctl restart bk-zookeeper'
 	wait_until 120 has_logged one 'authentication is required'
 	run ! serves three
 	ssh three 'systemctl stop bk-zookeeper
@@ -152,7 +155,31 @@ check_changed_list() {
 	does_not_start two 'belongs to server 3 of one:2181 three:2181 two:2181'
 	ssh two 'sed -i "\$s/two/five/" /etc/bk/config'
 	does_not_start two 'must name this machine'
-	ssh two 'sed -i \$d /etc/bk/config'
+	ssh two 'sed -i \$d /etc/bk/config; mv /etc/bk/server-keys/quorum.auth /root'
+	does_not_start two 'without a quorum password; restore'
+	ssh two 'mv /root/quorum.auth /etc/bk/server-keys'
+}
+
+# Nothing can keep an operator from forcing a new cluster beside a stopped survivor.
+check_forced_majority() {
+	local host
+	ssh one systemctl stop bk-server
+	for host in two three; do
+		ssh $host systemctl stop bk-zookeeper
+	done
+	for host in two three; do
+		ssh $host bk-server create --force
+	done
+	for host in two three; do
+		ssh $host systemctl start bk-zookeeper
+	done
+	wait_until 120 serves two
+	ssh one systemctl start bk-zookeeper
+	wait_until 120 has_logged one 'would erase its data'
+	ssh one systemctl stop bk-zookeeper
+	for host in two three; do
+		ssh $host 'systemctl stop bk-zookeeper; mv /var/lib/bk-zookeeper /root'
+	done
 }
 
 # The emptied servers must ignore each other's votes.
@@ -194,6 +221,7 @@ check_emptied_majority() {
 	check_stranger
 	check_changed_list
 	check_emptied_majority
+	check_forced_majority
 	follow 'Recovering ZooKeeper' 5
 	follow 'Recovering ZooKeeper'
 	await_health
