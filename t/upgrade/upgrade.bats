@@ -365,7 +365,7 @@ index_stamps() {
 
 @test "the summaries of earlier ledgers and of outliers keep their meaning" {
 	local last
-	start_from_archive "$top/t/upgrade/2027-01-03-3f72604.tar.zst"
+	start_from_archive "$top/t/upgrade/2027-01-03-cd65c81.tar.zst"
 	last=$(bk-ledger list -o '%l\n' grouped | tail -n 1)
 	bk-ledger show -J "$last" | jq -e '.properties | .["bk.earlier"] and .["bk.outliers"]'
 	bk-add --line-time -m 1600002900 grouped
