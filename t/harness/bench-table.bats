@@ -204,6 +204,8 @@ recorded_rows() { rows <t/bench/RESULTS; }
 	results=$top/t/bench/RESULTS
 	[[ $(grep -iw commit: "$results") =~ ^Commit:\ +[0-9a-f]+,\ measured[^:]*$ ]]
 	run -1 grep -E 'FAILED|commit [0-9a-f]{7}' "$results"
+	# Between releases, the heading may name rows that were measured later.
+	head -n 1 "$top/.debian/changelog" | grep UNRELEASED || run -1 grep ^Revised: "$results"
 	sed '1,/^Name  /d' "$results" >table
 	inconsistent_rows <table | diff /dev/null -
 	cut -d' ' -f1 table | sort -u >measured
