@@ -489,10 +489,12 @@ static void
 each_unused_name(const struct pattern *p, pattern_unused_cb *each, void *arg)
 {
 	const struct selection *s = p->selection;
-	bool has_file = memchr(p->is_used, true, s->nnames) != NULL;
+	bool has_file = false;
 	char path[PATH_MAX + NAME_MAX];
 	struct file_info info;
 
+	for (size_t i = 0; i < s->nnames; i++)
+		has_file = has_file || p->is_used[i];
 	for (size_t i = 0; i < s->nnames; i++) {
 		(void)snprintf(path, sizeof(path), "%s%s", s->directory,
 		    s->names[i]);

@@ -193,8 +193,7 @@ bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
 	ms = MAX(0, seconds * 1000 + t->ms);
 	/* The order matters only within a day of a change. */
 	if (c->offsets[0] > c->offsets[1])
-		bk_repeated_hour_note(c,
-		    has_offset ? &(struct bk_repeated_time){0} : &twice, ms);
+		bk_repeated_hour_note(c, &twice, ms);
 	else
 		c->repeated.last.shift_ms = c->repeated.last.step_ms = 0;
 	if (ms != c->previous_ms)

@@ -200,7 +200,8 @@ says_untimed_line() { echo untimed >&7 && last_is_after "$1"; }
 	log=resumed
 	dated 0 >app.log
 	bk-add --resume --line-time --multiline $log app.log
-	{ echo "{\"ts\":$((base - 61))}" && dated 1 2; } >>app.log
+	echo "{\"ts\":$((base - 61))}" >>app.log
+	dated 1 2 >>app.log
 	bk-add --resume --line-time --multiline $log app.log
 	[ "$(stored)" = '0 1 1 2' ]
 }
