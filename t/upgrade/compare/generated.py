@@ -153,6 +153,8 @@ class Runner(Session):
         # Only the times that come from the input are the same in both runs.
         stored = re.sub(rb"\b20(01|20)-(\d\d)-(\d\d)T", rb"\1/\2/\3 ", stored)
         errors = SPLIT_VALUE.sub(rb"\1: SPLIT VALUE", errors)
+        # The list of valid addresses has gained this form.
+        errors = errors.replace(b" http://HOST:PORT,", b"")
         if "logs/*.log" in words:  # The files are stored concurrently.
             output = b"".join(sorted(output.splitlines(keepends=True)))
         return [f"status {add.returncode}", *result,
