@@ -96,8 +96,8 @@ endif
 # backtraces are left to the debugging information, and the stubs of library calls
 # and most padding are omitted. The last option lets the compiler inline a global
 # function into its own file in spite of -fPIC.
-CFLAGS ?= -O2 $(DEBUG_INFO) -fno-asynchronous-unwind-tables -fno-plt -falign-functions=2 \
-	-fno-semantic-interposition
+CFLAGS ?= -O2 -pipe $(DEBUG_INFO) -fno-asynchronous-unwind-tables -fno-plt \
+	-falign-functions=2 -fno-semantic-interposition
 # Packed relocations save another 47 kB. They need glibc 2.36 and a recent linker.
 pack_relocations = -Wl,-z,pack-relative-relocs
 ifeq ($(origin LDFLAGS)$(SAN),undefined)
@@ -352,8 +352,12 @@ cold_files = $(wildcard lib/base/text/text*.c lib/crypto/tls.c lib/crypto/trust.
 	$(addprefix bk-add/writer/,append/reserve_ledger.c append/limits_check.c) \
 	lib/format/print/sub_settings.c lib/wire/hedwig/hedwig_query.c \
 	bk-add/listen/http*.c)
-$(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
-$(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(CFLAGS:-O2=-Os)
+# Such code gains nothing from instruction scheduling, which takes 6% of gcc's time.
+no_scheduling := $(shell $(CC) -Werror -fno-schedule-insns2 -E -x c /dev/null \
+	>/dev/null 2>&1 && echo -fno-schedule-insns2)
+cold_cflags := $(patsubst -O2,-Os $(no_scheduling),$(CFLAGS))
+$(cold_files:%.c=$(BUILD)/obj/%.o): private CFLAGS := $(cold_cflags)
+$(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(cold_cflags)
 
 $(private): $(private_objects) $(BUILD)/sources
 	$(archive)
