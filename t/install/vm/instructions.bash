@@ -7,7 +7,8 @@ received=/var/lib/hub-sub-jobs/received
 
 # section TITLE: prints the source of this section of the installed pages, unescaped.
 section() {
-	zcat /usr/share/man/man7/bk-{operate,upgrade}.7.gz | sed 's/\\&//g; s/\\e/\\/g' |
+	zcat /usr/share/man/{man7/bk-{operate,upgrade}.7,man1/bk-ledger-backup.1}.gz |
+	    sed 's/\\&//g; s/\\e/\\/g' |
 	    awk -v title="$1" '/^\.S[hs] / { on = substr($0, 5) == title } on'
 }
 

@@ -162,7 +162,7 @@ follow() {
 	display bk-operate.7 'BACKING UP' 2 | localize | sed -n 's/^[0-9][0-9* ]*//p' >job
 	run -0 sh -e job
 	[ -z "$output" ]
-	run_display 'Restoring one log' 1
+	page=bk-ledger-backup.1 run_display 'Restoring one log' 1
 	bk-read app-again | cmp - file
 	unset BK_CLUSTER
 	run_display 'Restoring a backup' 1
