@@ -65,7 +65,8 @@ install_manual() {
 	local name
 	bk-add -q -m 'request 7f3a9c21' app
 	for name in logs retention index backup repair cluster bookies status; do
-		has_displays "bk-ledger-$name.1" 1
+		# operate.bats runs the second example of backups.
+		has_displays "bk-ledger-$name.1" "$([ $name = backup ] && echo 2 || echo 1)"
 		display "bk-ledger-$name.1" EXAMPLES >script
 		[ -s script ]
 		bash -e script >"$name.printed"

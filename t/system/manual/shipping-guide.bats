@@ -52,6 +52,13 @@ example() {
 	[[ $output = *'access.log: read into the log web.access.log'* ]]
 }
 
+@test "bk-ship(1) example: the expression keeps a Java exception with its cause" {
+	printf '%s\n' 'Error: a' $'\tat A' 'Caused by: b' $'\tat B' next >app.log
+	pattern=$(plain bk-ship.1 | tr -s ' \n' ' ' | grep -oP -- "--multiline='\K[^']*")
+	bk-ship --multiline="$pattern" app app.log
+	[ "$(bk-read -o '%s|' app)" = $'Error: a\n\tat A\nCaused by: b\n\tat B|next|' ]
+}
+
 @test "bk-shipping(7) example: a dry run prints the times" {
 	echo '2020-03-09T14:05:07Z started' >app.log
 	TZ=UTC run_guide 'Which time in a line is used'
