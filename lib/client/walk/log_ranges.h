@@ -23,7 +23,7 @@ struct bk_listed_ledger {
 	bool is_ruled_out;  /* See bk_ranges_rule_out(). */
 	bool may_step_back; /* See bk_ranges_mark_steps(). */
 	/* The entries that may match, if bk_ranges_last_matches() has searched the ledger.
- * Otherwise the set is empty. */
+	 * Otherwise the set is empty. */
 	struct bk_runs found;
 };
 
@@ -32,7 +32,7 @@ struct bk_listed_ledger {
 struct bk_log_ranges {
 	struct bk_walk *walk;
 	/* The period in Unix milliseconds, which includes `since` and excludes `until`.
- * INT64_MIN and INT64_MAX set no limit. */
+	 * INT64_MIN and INT64_MAX set no limit. */
 	int64_t since, until;
 	/* Reading ends at the first entry that is too new, so earlier outliers matter. */
 	bool ends_at_too_new;
@@ -41,7 +41,7 @@ struct bk_log_ranges {
 	size_t search_bytes;
 	int64_t last_size; /* Entries in the last ledger, or -1 if unknown. */
 	/* Sets `candidates` to the entries of a ledger that may match a search. It may
- * block, and may be NULL. */
+	 * block, and may be NULL. */
 	enum bk_status (*look_up)(void *arg, struct bk_named_log_ledger ledger,
 	    const struct bk_ledger_meta *meta, struct bk_runs *candidates);
 	/* Returns whether a search need not open the ledger. It may block, and may be NULL. */
@@ -72,6 +72,13 @@ bk_period_admits(int64_t since, int64_t until, int64_t time_ms)
 {
 	return (time_ms == BK_TIME_UNKNOWN ||
 	    (time_ms >= since && time_ms < until));
+}
+
+/* Return whether outliers up to this time have no influence on the result. */
+static inline bool
+bk_ranges_may_skip_outliers(const struct bk_log_ranges *p, int64_t outlier_ms)
+{
+	return (outlier_ms < p->since && !p->ends_at_too_new);
 }
 
 /* List the ledgers of the open log. Call bk_ranges_fini() even after an error. */
@@ -115,10 +122,9 @@ bool bk_ranges_excludes(const struct bk_log_ranges *p, size_t i);
 /* Set *span to the entries of ledger `i` that may be in the period. */
 enum bk_status bk_ranges_span(const struct bk_log_ranges *p, size_t i,
     struct bk_entry_span *span);
-/* The same for the walk's open ledger, from the entry `first` on. `i` is at least
- * p->n if the ledger was added after the list was made. */
-enum bk_status bk_ranges_search(const struct bk_log_ranges *p, size_t i,
-    int64_t first, struct bk_entry_span *span);
+/* Return whether the metadata shows that the walk's ledger, which has the index `i`, was
+ * closed before the period. */
+bool bk_ranges_ends_before(const struct bk_log_ranges *p, size_t i);
 
 /* Lower *oldest and raise *newest to the times of the log's entries. Return false if
  * these times are unknown. */
@@ -128,6 +134,13 @@ bool bk_ranges_extent(const struct bk_log_ranges *p, int64_t *oldest,
 /* Mark the ledgers after `first` and before p->end at which the times may step back
  * because they come from the lines. */
 enum bk_status bk_ranges_mark_steps(struct bk_log_ranges *p, size_t first);
+
+/* The function below is in log_ranges_entries.c. */
+
+/* Like bk_ranges_span(), but for the walk's open ledger, from the entry `first` on. `i` is
+ * at least p->n if the ledger was added after the list was made. */
+enum bk_status bk_ranges_search(const struct bk_log_ranges *p, size_t i,
+    int64_t first, struct bk_entry_span *span);
 
 /* The functions below are in log_ranges_match.c. */
 

@@ -4,6 +4,7 @@
  */
 /* The library's function of this name is linked too, for its other users. */
 #define bk_node_get model_node_get
+#include "client/walk/log_ranges_entries.c"
 #include "client/walk/log_ranges_time.c"
 
 #include "meta/chain/chain.h"
