@@ -28,7 +28,7 @@ struct options {
 	bool marks_matches; /* JSON objects show which entries match. */
 	bool colours;       /* Matches are shown in colour. */
 	/* With a period or a search, the number of matching entries that -n +N skips.
- * Otherwise -n +N sets `from` instead. */
+	 * Otherwise -n +N sets `from` instead. */
 	int64_t skip;
 	int64_t count;    /* Value of --count, or -1 for no limit. */
 	int64_t wait_for; /* Limit of --wait in ns; see bk_opt_wait(). */

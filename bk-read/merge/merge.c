@@ -63,7 +63,7 @@ struct merged {
 	int64_t expected; /* The log's key while its queue is empty. */
 	int64_t previous; /* The key of the entry that was queued last. */
 	/* The latest time that a search has skipped since then. The next key is no lower, so
- * the matches are printed in the order that they have without the search. */
+	 * the matches are printed in the order that they have without the search. */
 	int64_t skipped;
 	/* The item that was queued last is a position or the start of a group. */
 	bool ends_with_marker;

@@ -96,8 +96,8 @@ struct generation {
 /* What inotify has reported about the source's path since the last complete
  * scan. */
 struct arrivals {
-	/* True if a file has come or gone, and if events may have been lost. */
-	bool seen, incomplete;
+	bool seen;       /* True if a file has come or gone. */
+	bool incomplete; /* True if events may have been lost. */
 	/* True if the known file was deleted at the path. */
 	bool has_deletion;
 	bool has_overflow; /* True if events were certainly lost. */

@@ -87,7 +87,7 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 		compiled.lenient =
 		    compile(option, pattern, flags | PCRE2_MATCH_INVALID_UTF);
 	/* PCRE2 uses its interpreter if the system forbids executable memory. A leading verb,
- * such as (*UTF), can set options that pcre2_jit_match() ignores. */
+	 * such as (*UTF), can set options that pcre2_jit_match() ignores. */
 	compiled.is_direct =
 	    pcre2_jit_compile(compiled.code, PCRE2_JIT_COMPLETE) == 0 &&
 	    compiled.lenient == NULL && strncmp(pattern, "(*", 2) != 0;

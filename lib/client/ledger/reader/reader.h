@@ -71,7 +71,7 @@ enum bk_match {
 	BK_MATCH,        /* Without a search, every entry has this result. */
 	BK_MATCH_FAILED, /* The test could not decide. */
 	/* This entry does not match, and neither do those that were omitted before it. Its
- * payload may be missing, and its time is the highest of them all. */
+	 * payload may be missing, and its time is the highest of them all. */
 	BK_NO_MATCH,
 	/* The same, because of bk_reader_restrict(). Only entry_id is known. */
 	BK_MATCH_EXCLUDED,
@@ -110,7 +110,7 @@ struct bk_read_options {
 	 * entry or batch larger than this limit can still be read. */
 	size_t window_bytes;
 	/* Search the entries, unless NULL; see sieve.h. Of consecutive entries that do not
- * match, all but the last may be omitted. */
+	 * match, all but the last may be omitted. */
 	struct bk_sieve *sieve;
 };
 

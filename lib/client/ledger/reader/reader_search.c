@@ -130,7 +130,7 @@ deliver(struct bk_reader *r, struct bk_read_entry *e)
 		return;
 	range->paused = !more;
 	/* The reader's own decryptor has not seen these entries, so for it the read starts
- * after them. */
+	 * after them. */
 	range->first = range->head = e->entry_id + 1;
 	range->carrier = -1;
 	range->visits = 0;

@@ -29,7 +29,7 @@ struct searcher {
 	struct bk_decryptor decryptor;
 	struct bk_buf scratch;
 	/* No payload of the current batch that ends before this address matches. It is NULL
- * if the batch has not been searched yet. */
+	 * if the batch has not been searched yet. */
 	const uint8_t *candidate;
 };
 

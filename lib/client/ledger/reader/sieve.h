@@ -18,7 +18,7 @@ struct bk_sieve_ops {
 	void *(*copy)(const void *state);
 	void (*free)(void *state);
 	/* `text` holds consecutive payloads. Return an offset such that no payload that
- * ends before it matches. 0 is always correct. */
+	 * ends before it matches. 0 is always correct. */
 	size_t (*skip)(void *state, struct bk_bytes text);
 	enum bk_match (*test)(void *state, struct bk_bytes payload);
 };
