@@ -202,7 +202,8 @@ program_parts = $(call own_objects,$(1)) $(if $(filter $(1),$(writers)),$(writer
 	$(program_library)
 
 # The demo does not compile these programs, so the libraries need not export anything for
-# them. Objects that already exist still count, so that a complete build stays complete.
+# them. Their existing objects still count, so that "make demo" does not break programs that
+# were already built.
 unused_by_demo = bk-journal bk-listen
 spared_objects := $(if $(filter-out demo-programs,$(or $(MAKECMDGOALS),all)),, \
 	$(foreach p,$(unused_by_demo),$(foreach o,$(call own_objects,$p), \
@@ -352,7 +353,8 @@ cold_files = $(wildcard lib/base/text/text*.c lib/crypto/tls.c lib/crypto/trust.
 	$(addprefix bk-add/writer/,append/reserve_ledger.c append/limits_check.c) \
 	lib/format/print/sub_settings.c lib/wire/hedwig/hedwig_query.c \
 	bk-add/listen/http*.c)
-# Such code gains nothing from instruction scheduling, which takes 6% of gcc's time.
+# Code that is optimized for size gains nothing from instruction scheduling, which takes
+# 6% of gcc's time.
 no_scheduling := $(shell $(CC) -Werror -fno-schedule-insns2 -E -x c /dev/null \
 	>/dev/null 2>&1 && echo -fno-schedule-insns2)
 cold_cflags := $(patsubst -O2,-Os $(no_scheduling),$(CFLAGS))

@@ -71,7 +71,7 @@ install_texts = for pair in $(1); do \
 	done
 
 # "install -s" runs the build machine's strip, and BusyBox's install cannot be given
-# another. $(STRIP) therefore replaces that option, unless INSTALL_PROGRAM names a program.
+# another. $(STRIP) therefore replaces that option, unless INSTALL_PROGRAM has --strip-program.
 strip_option = $(if $(filter --strip-program%,$(INSTALL_PROGRAM)),,$(filter -s,$(INSTALL_PROGRAM)))
 # install_binary [MODE],FILE,DESTINATION
 install_binary = $(filter-out $(strip_option),$(INSTALL_PROGRAM)) -D $(1:%=-m %) $(2) $(3) \

@@ -72,7 +72,7 @@ begin_frame(struct decoder *d)
 			break;
 		} else {
 			bk_log(BK_LOG_WARNING,
-			    "connection from %s: invalid octet count; storing the rest as lines; if the sender writes lines, use --framing lines",
+			    "connection from %s: invalid octet count; storing the rest as lines; if the sender writes lines, use --framing=lines",
 			    d->sender);
 			d->framing = FRAMING_LINES;
 			break;

@@ -49,7 +49,8 @@ waiting_continue(struct waiting *w, enum bk_status status, const char *why)
 		w->since = bk_clock_now();
 	if ((left = waiting_left(w)) == 0)
 		return (0);
-	/* The next attempt resolves an unknown outcome, so keep only the advice in `why`. */
+	/* The next attempt resolves an unknown outcome, so print only the advice that
+	 * follows the semicolon in `why`. */
 	if (!*reported && status == BK_EOUTCOME)
 		bk_log(BK_LOG_WARNING,
 		    "%s: waiting: the servers have not confirmed the last entries, which will be resent if necessary%s",

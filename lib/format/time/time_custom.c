@@ -176,18 +176,18 @@ bk_time_parse_custom(const char *format, struct bk_bytes text,
 static const char *
 sample_of(char letter)
 {
-	/* Each sample follows the letters of its conversions and an equals sign. */
-	static const char samples[] =
-	    "aA=Mon\0bBh=Jan\0c=Mon Jan 1 01:01:01 2001\0Dx=01/01/01\0"
-	    "F=2001-01-01\0nt= \0p=AM\0r=01:01:01 AM\0R=01:01\0s=1000000000\0"
-	    "TX=01:01:01\0z=+0100\0Z=UTC\0%=%\0CdeHIjklmMSuwyY=1\0";
+	static const struct {
+		char letters[16], text[24];
+	} samples[] = {{"aA", "Mon"}, {"bBh", "Jan"},
+	    {"c", "Mon Jan 1 01:01:01 2001"}, {"Dx", "01/01/01"},
+	    {"F", "2001-01-01"}, {"nt", " "}, {"p", "AM"}, {"r", "01:01:01 AM"},
+	    {"R", "01:01"}, {"s", "1000000000"}, {"TX", "01:01:01"},
+	    {"z", "+0100"}, {"Z", "UTC"}, {"%", "%"}, {"CdeHIjklmMSuwyY", "1"}};
 
-	for (const char *s = samples; *s != '\0'; s += strlen(s) + 1) {
-		size_t letters = strcspn(s, "=");
-
-		if (memchr(s, letter, letters) != NULL)
-			return (s + letters + 1);
-	}
+	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++)
+		if (letter != '\0' &&
+		    strchr(samples[i].letters, letter) != NULL)
+			return (samples[i].text);
 	return (NULL);
 }
 
