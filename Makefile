@@ -180,20 +180,21 @@ link = $(CC) $(sanitize) $(sanitize_ldflags) $(counters_ldflags) $(CFLAGS) $(LDF
 
 # Sources and the files that are built from them.
 
+# The order of $(wildcard) depends on the locale, but that of $(sort) does not.
 sources = $(filter-out $(omitted_sources) lib/api/examples/%, \
-	$(wildcard $(1)/*.c $(1)/*/*.c $(1)/*/*/*.c))
+	$(sort $(wildcard $(1)/*.c $(1)/*/*.c $(1)/*/*/*.c)))
 all_sources := $(foreach d,$(PROGRAMS) lib/* t/*,$(call sources,$d))
 # "make fuzz" sets this variable to patterns for the sources that it needs.
 selected = %
 object = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter $(selected),$(1)))
-protos = $(wildcard lib/*/*.proto)
+protos = $(sort $(wildcard lib/*/*.proto))
 messages = $(protos:lib/%.proto=$(gen)/%.pb-c.c)
 # The folder bk-add holds a filter and three further programs, which share a writer.
 writers = bk-add bk-ship bk-journal bk-listen
 folder_of = $(if $(filter $(1),$(filter-out bk-add,$(writers))),bk-add/$(1:bk-%=%),$(1))
 programs = $(foreach p,$(writers) $(filter-out bk-add,$(PROGRAMS)),$(if \
 	$(wildcard $(call folder_of,$p)/main.c),$p))
-own_objects = $(call object,$(if $(filter bk-add,$(1)),$(wildcard bk-add/*.c), \
+own_objects = $(call object,$(if $(filter bk-add,$(1)),$(sort $(wildcard bk-add/*.c)), \
 	$(call sources,$(call folder_of,$(1)))))
 writer_objects = $(call object,$(call sources,bk-add/writer) $(call sources,bk-add/command))
 writer_shared = $(if $(writer_objects),$(BUILD)/lib/bk/libbkadd.so)
@@ -368,7 +369,8 @@ $(private): $(private_objects) $(BUILD)/sources
 # halves its symbol table. A tree with only lib has no programs.
 $(BUILD)/exports: $(filter-out $(spared_objects), \
     $(call object,$(foreach p,$(PROGRAMS),$(call sources,$p))))
-	$(call step,NM) $(if $^,$(NM) -uP $^,true) | awk 'BEGIN { print "{$(if $^, global:)" } \
+	$(call step,NM) used=$$($(if $^,$(NM) -uP $^)) && echo "$$used" | \
+	    awk 'BEGIN { print "{$(if $^, global:)" } \
 	    /^bk_/ && !seen[$$1]++ { print $$1 ";" } END { print "local: bk_*; };" }' >$@
 
 shared = -shared -Wl,-soname,$(@F),-Bsymbolic-functions,--gc-sections \
@@ -381,8 +383,8 @@ $(private_shared): $(private_objects) $(BUILD)/sources $(BUILD)/exports
 # private library themselves, so it needs no run path.
 $(BUILD)/writer-exports: $(filter-out $(spared_objects), \
     $(foreach p,$(writers),$(call own_objects,$p))) $(writer_objects)
-	$(call step,NM) { $(NM) -uP $(filter-out $(writer_objects),$^); \
-	    $(NM) -gP $(writer_objects); } | awk 'BEGIN { print "{ global:" } \
+	$(call step,NM) symbols=$$($(NM) -uP $(filter-out $(writer_objects),$^) && \
+	    $(NM) -gP $(writer_objects)) && echo "$$symbols" | awk 'BEGIN { print "{ global:" } \
 	    $$2 == "U" && !defining { used[$$1] } $$2 ~ /[BDRT]/ { defining = 1; \
 	    if ($$1 in used) print $$1 ";" } END { print "local: *; };" }' >$@
 

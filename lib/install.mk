@@ -57,17 +57,18 @@ relocate = sed -e 's|/usr/local/|@local@|g' -e 's|@local@bin\>|$(BINDIR)|g' \
 	-e 's|@local@|$(PREFIX)/|g'
 
 # Not empty if root installs into a directory in which systemd finds the units.
-is_live = $(and $(if $(DESTDIR),,yes),$(filter /usr /usr/local,$(PREFIX)), \
+is_live = $(and $(if $(DESTDIR),,yes),$(filter /usr /usr/local,$(abspath $(PREFIX))), \
 	$(filter 0,$(shell id -u)))
 reload_units = [ ! -d /run/systemd/system ] || systemctl daemon-reload
 refresh_libraries = -PATH=$$PATH:/sbin ldconfig
 
-# install_texts PAIRS
+# install_texts PAIRS. The shell would ignore a failure at the start of a pipeline.
 install_texts = for pair in $(1); do \
 	    case $$pair in *.gz) pack='gzip -9n' ;; *) pack=cat ;; esac; \
 	    case $$pair in *.sh | */bk-server) mode=755 ;; *) mode=644 ;; esac; \
-	    $(relocate) $${pair%%:*} | $$pack | \
-	        $(INSTALL) -D -m $$mode /dev/stdin $(DESTDIR)$${pair$(hash)*:} || exit; \
+	    to=$(DESTDIR)$${pair$(hash)*:}; \
+	    text=$$($(relocate) $${pair%%:*}) && $(INSTALL) -D -m $$mode /dev/null $$to && \
+	        printf '%s\n' "$$text" | $$pack >$$to || exit; \
 	done
 
 # "install -s" runs the build machine's strip, and BusyBox's install cannot be given
@@ -157,9 +158,8 @@ release = bk-$(VERSION)
 
 dist:
 	@mkdir -p build
-	git archive --format=tar --prefix=$(release)/ HEAD | \
-	    gzip -9n >build/$(release).$$$$ && \
-	    mv build/$(release).$$$$ build/$(release).tar.gz
+	git archive --prefix=$(release)/ -o build/$$$$.tar HEAD && gzip -9n build/$$$$.tar && \
+	    mv build/$$$$.tar.gz build/$(release).tar.gz
 
 deb: export ZOOKEEPER = yes
 deb:

@@ -77,6 +77,42 @@ spy() {
 	use_busybox sh "$top/lib/meta/zk/find-client" cc | diff expected -
 }
 
+@test "a missing gzip, sed, git or nm stops the build, and leaves no result for later" {
+	local tool
+	for tool in gzip sed; do
+		mkdir no-$tool
+		spy no-$tool/$tool false
+		PATH=$dir/no-$tool:$PATH run -2 make_target install DESTDIR="$dir/root"
+	done
+	mkdir -p tree/lib/api no-git
+	cp "$top/Makefile" tree
+	cp "$top/lib/install.mk" tree/lib
+	cp "$top/lib/api/libbk.mk" tree/lib/api
+	spy no-git/git false
+	PATH=$dir/no-git:$PATH run -2 env -u MAKEFLAGS make -C tree ZOOKEEPER=no dist
+	[[ -s no-git/git.calls && -z $(find tree -name '*.gz') ]]
+	mkdir tree/bk-add
+	echo 'int main(void) { return 0; }' >tree/bk-add/main.c
+	spy no-nm false
+	run -2 env -u MAKEFLAGS make -C tree ZOOKEEPER=no NM="$dir/no-nm" build/exports
+	[[ -s no-nm.calls && ! -e tree/build/exports ]]
+}
+
+@test "a PREFIX that ends with a slash is recognized as that of the system" {
+	local prefix
+	for prefix in /usr/local /usr/local/ /usr/; do
+		make_target -n install PREFIX=$prefix | grep systemd-sysusers
+	done
+	make_target -n install PREFIX=/usr/local/bk/ >commands
+	run -1 grep systemd-sysusers commands
+}
+
+@test "a cross build of the Debian packages gets the tools of the target" {
+	env -u CC dpkg-architecture -aarm64 -c make -s -f "$top/.debian/rules" tools \
+	    --eval 'tools: ; @printenv CC AR LD NM OBJCOPY STRIP PKG_CONFIG' >names
+	[ "$(grep -c ^aarch64-linux-gnu- names)" = 7 ]
+}
+
 @test "the installation runs the environment's STRIP and OBJCOPY instead of the system's" {
 	spy cross-strip "$(command -v strip)"
 	spy cross-objcopy objcopy
