@@ -297,17 +297,12 @@ parse_ledger_params(struct bk_ledger_params *p)
 static void
 read_password(struct bk_ledger_params *p)
 {
-	char failed[512];
-	enum bk_status status;
 	bool got;
+	enum bk_status status =
+	    bk_password_read(given.password_file, &p->password, &got);
 
-	status =
-	    bk_password_read(given.password_file, &p->password, &got, failed);
-	if (status == BK_OK)
-		return;
-	bk_log(BK_LOG_ERROR, "password file %s: %s", failed,
-	    status == BK_ESYS ? strerror(errno) : bk_status_text(status));
-	exit(status == BK_ESYS ? EX_NOINPUT : bk_status_exit(status));
+	if (status != BK_OK)
+		exit(status == BK_ESYS ? EX_NOINPUT : bk_status_exit(status));
 }
 
 /* The settings do not limit archives and whole files, which may be the only copy. */

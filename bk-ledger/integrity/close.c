@@ -166,12 +166,11 @@ accept_loss_in_ledger(struct bk_runtime *s, const char *operand)
 static void
 read_password(void)
 {
-	char failed[512];
 	enum bk_status status = bk_password_read(opt.password_file,
-	    &opt.password, &opt.has_password, failed);
+	    &opt.password, &opt.has_password);
 
 	if (status != BK_OK)
-		exit(bk_runtime_fail(status, "%s", failed));
+		exit(bk_status_exit(status));
 }
 
 static int

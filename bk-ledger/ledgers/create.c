@@ -167,7 +167,6 @@ create(const char *name)
 	struct bk_custom *properties;
 	struct bk_runtime *s;
 	bool has_password;
-	char failed[512];
 	enum bk_status status;
 	int code = EX_OK;
 
@@ -175,10 +174,10 @@ create(const char *name)
 	if (bk_digest_parse(opt.digest, &p.digest) != 0)
 		bk_opt_invalid("digest", opt.digest,
 		    "is not crc32c, crc32, hmac or dummy");
-	status = bk_password_read(opt.password_file, &p.password, &has_password,
-	    failed);
+	status =
+	    bk_password_read(opt.password_file, &p.password, &has_password);
 	if (status != BK_OK)
-		return (bk_runtime_fail(status, "%s", failed));
+		return (bk_status_exit(status));
 	p.custom = properties = parse_properties();
 	p.ncustom = opt.properties.n;
 	s = connect_cluster(opt.dry_run ? NEED_STORE : NEED_WRITABLE_CLUSTER);

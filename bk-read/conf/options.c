@@ -301,12 +301,11 @@ parse_number(struct options *o)
 static void
 read_password(struct options *o)
 {
-	char failed[512];
 	enum bk_status status = bk_password_read(given.password_file,
-	    &o->password, &o->has_password, failed);
+	    &o->password, &o->has_password);
 
 	if (status != BK_OK)
-		exit(bk_runtime_fail(status, "%s", failed));
+		exit(bk_status_exit(status));
 }
 
 static void __attribute__((noreturn))

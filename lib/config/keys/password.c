@@ -2,22 +2,30 @@
 #include "config/keys/password.h"
 
 #include "base/file/secret.h"
+#include "base/log/log.h"
 #include "base/text/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define CREDENTIAL "bk.password"
 
 enum bk_status
-bk_password_read(const char *path, struct bk_password *password, bool *got,
-    char failed[512])
+bk_password_read(const char *path, struct bk_password *password, bool *got)
 {
 	static struct bk_buf file;
+	char failed[512];
+	enum bk_status status =
+	    bk_password_load(path, &file, password, got, failed);
 
-	return (bk_password_load(path, &file, password, got, failed));
+	if (status != BK_OK)
+		bk_log(BK_LOG_ERROR, "password file %s: %s", failed,
+		    status == BK_ESYS ? strerror(errno) :
+					bk_status_text(status));
+	return (status);
 }
 
 enum bk_status

@@ -22,13 +22,13 @@
  * *got is false and the password is empty. The password is valid until the next
  * call.
  *
- * Returns BK_OK, BK_ESYS with errno, or BK_ETOOBIG above BK_PASSWORD_MAX bytes.
- * After an error, `failed` contains the file name.
+ * Returns BK_OK, BK_ESYS, or BK_ETOOBIG above BK_PASSWORD_MAX bytes. An error is logged.
  */
 enum bk_status bk_password_read(const char *path, struct bk_password *password,
-    bool *got, char failed[512]);
+    bool *got);
 /* Like bk_password_read(), but keep the password in `file`, which starts zeroed.
- * The caller frees it with bk_text_unload(). */
+ * The caller frees it with bk_text_unload(). Instead of logging an error, copy the
+ * file name to `failed`; BK_ESYS comes with errno. */
 enum bk_status bk_password_load(const char *path, struct bk_buf *file,
     struct bk_password *password, bool *got, char failed[512]);
 

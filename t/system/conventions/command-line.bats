@@ -276,3 +276,11 @@ fails_without_descriptors() {
 	fails_without_descriptors bk-bookied
 	fails_without_descriptors hub-relay
 }
+
+@test "each command names a missing password file and the reason" {
+	local command
+	for command in bk-add bk-read 'bk-ledger create' 'bk-ledger close'; do
+		run ! $command --password-file nowhere log </dev/null
+		[[ $output = *'password file nowhere: No such file or directory' ]]
+	done
+}
