@@ -1,0 +1,31 @@
+#!/usr/bin/env bats
+# Keeps the manual short enough for one person to read.
+# bats file_tags=quick
+
+# shellcheck disable=SC2154 # variables of common.bash
+load ../../lib/shell/common
+
+# at_most LIMIT PAGES: the pages whose names match this regular expression have at most
+# LIMIT words together.
+at_most() {
+	local sum
+	sum=$(grep -P " $2\$" counts | awk '{ sum += $1 } END { print sum + 0 }')
+	((sum > 0 && sum <= $1)) || fail "$2: $sum words, but 1 to $1 are allowed"
+}
+
+@test "each page and the whole manual stay within their word limits" {
+	local page
+	set -o pipefail
+	for page in "$top"/man/*.[1-8]; do
+		mandoc -T ascii "$page" | wc -w | sed "s/\$/ ${page##*/}/"
+	done >counts
+	for page in "$top"/man/*.1; do
+		at_most 2200 "${page##*/}"
+	done
+	for page in "$top"/man/*.8; do
+		at_most 3200 "${page##*/}"
+	done
+	at_most 6000 bk-upgrade.7
+	at_most 60000 '(?!bk-(internals|wire|disk|upgrade)\.).*\.[1578]'
+	at_most 115000 '.*'
+}
