@@ -7,12 +7,13 @@ setup_file() {
 }
 
 # Starts a cluster of the release. The files "lines" and "messages" collect what the log
-# "app" and each subscriber must get.
+# "app" and each subscriber must get. The array "shipper" has the command that writes "app".
 setup() {
 	enter_own_folder
 	new_cluster
 	export TZ=UTC
 	round=0
+	shipper=(bk-add -F)
 	mkdir logs
 	record 2020-03-01 | gzip >logs/app.log-20200301.gz
 	touch -d 2020-03-02 logs/app.log-20200301.gz
@@ -31,7 +32,7 @@ record() {
 }
 
 start_shipper() {
-	start shipper bk-add -F --keep-time 30d "$@" app logs/app.log
+	start shipper "${shipper[@]}" --keep-time 30d "$@" app logs/app.log
 }
 
 is_shipped() {
