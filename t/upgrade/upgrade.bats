@@ -27,8 +27,9 @@ start_from_archive() {
 remove_cluster() {
 	stop b1
 	stop b2
-	rm -rf b? backup cursor store delayed east holes indexed jobs journal jumped key loss metadata \
-	    moved numbers.times packed patterns raised sealed.export sealed-batches searched shipped spare tries
+	rm -rf b? backup cursor cursors store delayed east finished holes hubless indexed jobs \
+	    journal jumped key loss metadata moved numbers.times packed patterns raised \
+	    sealed.export sealed-batches searched shipped spare tries unfinished
 }
 
 # Checks the parts of a sample that a move, a restore and an import have written.
@@ -387,6 +388,106 @@ index_stamps() {
 	[ "$(bk-read --since @1600000600 --until @1600001021 lagged | xargs)" = \
 	    '1600001010 1600001020 1600000600' ]
 	check_requeued 1
+}
+
+# start_in DIR ID: starts the bookie of a further cluster of the sample, and selects that cluster.
+start_in() {
+	export BK_CLUSTER=local:$dir/$1/store BK_CONFIG=$dir/config
+	echo 'ensemble 1' >config
+	start "$2" with_ready_fd "$2.ready" bk-bookied --id "$2" --listen 127.0.0.1:0 \
+	    --data "$1/bookie" --ready-fd 5
+	await_ready "$2"
+}
+
+sample_of_0_5=$top/t/upgrade/2027-01-02-82ff49c.tar.zst
+sample_of_0_6=$top/t/upgrade/2027-01-03-0bebf0e.tar.zst
+
+# polls STATUS WANT CURSOR [OPTION...]: a copy of the sample's cursor has this result.
+polls() {
+	cp "cursors/$3" copy
+	run "-$1" --separate-stderr bk-read --cursor copy "${@:4}" quiet
+	[ "$output" = "$2" ]
+}
+
+check_cursors() {
+	polls 0 $'1\n2' start -n 0
+	polls 0 2 origin -n +1
+	polls 0 2 finished
+	polls 0 2 counted
+}
+
+@test "the cursors of 0.5.0, and the key id of its parked ledger, keep their meaning" {
+	start_from_archive "$sample_of_0_5"
+	check_cursors
+	bk-ledger truncate -y --count 3 quiet
+	polls 1 2 start
+	polls 0 2 finished
+	bk-add --seal key --reuse-ledger -m 2 sealed-parked
+	[ "$(bk-read --seal key -o '%e:%s ' sealed-parked)" = '0:1 1:2 ' ]
+}
+
+@test "the counts of empty ledgers in a cursor and in the metadata keep their meaning" {
+	start_from_archive "$sample_of_0_6"
+	check_cursors
+	# Only the counted cursor knows that this ledger was empty.
+	bk-ledger delete -y --force "$(ledger_at quiet 2)"
+	polls 1 2 finished
+	polls 0 2 counted
+	# Only bk.empty and bk.empty.after show that just the first ledger had an entry.
+	bk-ledger truncate -y --count 1 quiet
+	polls 1 2 start
+	polls 1 2 origin
+	polls 0 2 finished
+	head -n 1 cursors/finished >cursors/entry
+	polls 0 2 entry
+}
+
+@test "the record of a failed start is reported until that service starts" {
+	start_from_archive "$sample_of_0_6"
+	run -1 bk-ledger status --all
+	[[ $output = *':rejected cannot start: unknown option --keep-tme'* ]]
+	echo line >rejected
+	# shellcheck disable=SC2016 # for the inner shell
+	LD_PRELOAD=$build/t/preload/fixed_hostname.so \
+	    sh -c 'SYSTEMD_EXEC_PID=$$ exec bk-ship app rejected'
+	run -1 bk-ledger status --all
+	[[ $output != *rejected* ]]
+}
+
+@test "an interrupted restore of 0.5.0 still refuses writers, and can be finished" {
+	tar x --zstd -f "$sample_of_0_5" backup unfinished
+	start_in unfinished u1
+	run -75 bk-add -m line app
+	# Only the key bk.restoring now shows that the ledgers lack their entries.
+	bk-ledger list -o '%l\n' | xargs bk-ledger recover
+	bk-ledger restore backup
+	bk-read lagged | cmp - <(printf '160000%s\n' 1030 1010 1040 1020 0500 1050 0600)
+	check_requeued 1
+}
+
+@test "the restore ids, the time of the last backup and its --keep keep their meaning" {
+	local key
+	tar x --zstd -f "$sample_of_0_6" finished hubless
+	start_in finished f1
+	start_hub hub
+	hub-pub -m new keyed
+	key=$(sed -n 's/^keyed:3\(\.[0-9]*\) plain$/keyed:5\1/p' finished/keys)
+	{
+		hub-sub -s reader --peek -o '%K %s\n' keyed
+		hub-sub -s dead-letter --peek -o '%K %s\n' keyed.dead
+	} | sort | diff - <(cat finished/keys; echo "$key new")
+
+	bk-ledger status -J | jq .backup.time_ms | cmp - finished/backup-time
+	for _ in {1..10}; do bk-ledger backup finished/backup; done
+	[ "$(find finished/backup/manifests -type f | wc -l)" -eq 9 ]
+
+	# The first hub after a restore without hub data chooses a restore id.
+	export BK_CLUSTER=local:$dir/hubless
+	start_bookie b1
+	start_hub first
+	hub-sub -s reader -c 0 keyed
+	hub-pub -m job keyed
+	[[ $(hub-sub -s reader --peek -o %K keyed) = keyed:1.[1-9]* ]]
 }
 
 # Messages that were replicated before the archived hubs were killed must not be

@@ -1,0 +1,49 @@
+#!/usr/bin/env bats
+# The current bk-server runs the machines that earlier versions have set up.
+# limit: 300 s
+# bats file_tags=root,release
+# suite: ops
+
+# shellcheck disable=SC2029,SC2154 # shells of the machines; variables of common.bash
+load ../lib/shell/common
+load ../lib/shell/examples
+load ../lib/shell/servers
+
+own_files() {
+	ssh one 'cksum /etc/bk/*-keys/* /var/lib/bk-cluster/config \
+	    /var/lib/bk-zookeeper/{membership,myid}'
+}
+
+check_data_and_keys() {
+	ssh one 'systemctl start bk-server; bk-server wait; seq 101 110 | bk-add numbers'
+	ssh one timeout 120 hub-sub --wait -s reader --attach --drain news | cmp - <(seq 10)
+	ssh one usermod -aG bk-users alice
+	machines user one bk-read numbers | cmp - <(seq 110)
+	run -77 machines user one bk-add -m line numbers
+	run -77 ssh one bk-ledger list -C /dev/null --cluster zk://one/ledgers
+	ssh one systemctl stop bk-server
+}
+
+# The file "membership" detects a changed list, and the file "started" a replaced machine.
+check_refusals() {
+	ssh one 'echo cluster zk://one,two/ledgers >>/etc/bk/config'
+	run -78 ssh one bk-server create
+	[[ $output = *'belongs to server 1 of one:2181 with a quorum password'* ]]
+	ssh one 'sed -i \$d /etc/bk/config; rm -r /var/lib/bk-*'
+	run -73 ssh one bk-server create
+	[[ $output = *'a server with these keys has been started'* ]]
+}
+
+@test "the keys, settings, marks and data of each earlier server keep their meaning" {
+	local archive
+	for archive in "$top"/t/upgrade/servers/*.tar.zst; do
+		echo "${archive##*/}"
+		boot one
+		zstd -dc "$archive" | ssh one tar x -C /
+		own_files >before
+		check_data_and_keys
+		own_files | diff before -
+		check_refusals
+		machines destroy
+	done
+}
