@@ -365,12 +365,17 @@ $(cold:%=$(BUILD)/obj/%/%.o): private CFLAGS := $(cold_cflags)
 $(private): $(private_objects) $(BUILD)/sources
 	$(archive)
 
+# This file renews the lists of exports after "make demo". A missing object would not,
+# because make treats it as an intermediate file.
+$(BUILD)/spared: FORCE
+	$(call update,$(words $(spared_objects)))
+
 # The dynamic library exports only the functions and data that the programs use, which
 # halves its symbol table. A tree with only lib has no programs.
-$(BUILD)/exports: $(filter-out $(spared_objects), \
+$(BUILD)/exports: $(BUILD)/spared $(filter-out $(spared_objects), \
     $(call object,$(foreach p,$(PROGRAMS),$(call sources,$p))))
-	$(call step,NM) used=$$($(if $^,$(NM) -uP $^)) && echo "$$used" | \
-	    awk 'BEGIN { print "{$(if $^, global:)" } \
+	$(call step,NM) used=$$($(if $(parts),$(NM) -uP $(parts))) && echo "$$used" | \
+	    awk 'BEGIN { print "{$(if $(parts), global:)" } \
 	    /^bk_/ && !seen[$$1]++ { print $$1 ";" } END { print "local: bk_*; };" }' >$@
 
 shared = -shared -Wl,-soname,$(@F),-Bsymbolic-functions,--gc-sections \
@@ -381,9 +386,9 @@ $(private_shared): $(private_objects) $(BUILD)/sources $(BUILD)/exports
 
 # The writer's library likewise exports only what the four programs use. They load the
 # private library themselves, so it needs no run path.
-$(BUILD)/writer-exports: $(filter-out $(spared_objects), \
+$(BUILD)/writer-exports: $(BUILD)/spared $(filter-out $(spared_objects), \
     $(foreach p,$(writers),$(call own_objects,$p))) $(writer_objects)
-	$(call step,NM) symbols=$$($(NM) -uP $(filter-out $(writer_objects),$^) && \
+	$(call step,NM) symbols=$$($(NM) -uP $(filter-out $(writer_objects),$(parts)) && \
 	    $(NM) -gP $(writer_objects)) && echo "$$symbols" | awk 'BEGIN { print "{ global:" } \
 	    $$2 == "U" && !defining { used[$$1] } $$2 ~ /[BDRT]/ { defining = 1; \
 	    if ($$1 in used) print $$1 ";" } END { print "local: *; };" }' >$@

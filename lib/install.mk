@@ -72,8 +72,10 @@ install_texts = for pair in $(1); do \
 	done
 
 # "install -s" runs the build machine's strip, and BusyBox's install cannot be given
-# another. $(STRIP) therefore replaces that option, unless INSTALL_PROGRAM has --strip-program.
-strip_option = $(if $(filter --strip-program%,$(INSTALL_PROGRAM)),,$(filter -s,$(INSTALL_PROGRAM)))
+# another. A different $(STRIP) therefore replaces that option, unless INSTALL_PROGRAM has
+# --strip-program.
+install_can_strip = $(filter strip,$(STRIP))$(filter --strip-program%,$(INSTALL_PROGRAM))
+strip_option = $(if $(install_can_strip),,$(filter -s,$(INSTALL_PROGRAM)))
 # install_binary [MODE],FILE,DESTINATION
 install_binary = $(filter-out $(strip_option),$(INSTALL_PROGRAM)) -D $(1:%=-m %) $(2) $(3) \
 	$(if $(and $(strip_option),$(STRIP)),&& $(STRIP) $(3))

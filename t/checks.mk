@@ -91,7 +91,7 @@ explore:
 # The default omits the tests that use only other builds of the programs, or Apache's.
 coverage: TESTS = quick slow acceptance sim powerloss $(filter-out \
 	$(patsubst %,\%/%.bats,abi debian-13 fibers html install libraries packagers packages \
-	systemd zookeeper-client),$(shell grep -rlx --include='*.bats' '. suite: ops' t))
+	systemd toolchains zookeeper-client),$(shell grep -rlx --include='*.bats' '. suite: ops' t))
 coverage:
 	@.ci/install build test full
 	@$(parallel) tests COVER=1

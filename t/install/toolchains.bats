@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What a build compiles, and how it works with BusyBox, a cross compiler or another C library.
+# limit: 240 s
 # suite: ops
 
 load ../lib/shell/common
@@ -43,6 +44,17 @@ spy() {
 	install -D /dev/null new/obj/bk-add/listen/main.o
 	plan demo-programs >commands
 	[ "$(grep -c 'nm -uP .*/bk-add/listen/main\.o' commands)" = 2 ]
+}
+
+@test "the other programs can be built after those of the demo" {
+	mkdir -p tree/build
+	ln -s "$top"/{Makefile,lib,bk-*,hub-*} tree
+	cp -a "$build"/{obj,gen,command,zookeeper-client} tree/build
+	rm -r tree/build/obj/bk-add/listen
+	env -u MAKEFLAGS make -s -C tree demo-programs
+	[ ! -e tree/build/bin/bk-listen ]
+	env -u MAKEFLAGS make -s -C tree build/bin/bk-{add,listen}
+	tree/build/bin/bk-listen --version
 }
 
 @test "the run path leads from the programs to any LIBDIR" {
@@ -127,6 +139,13 @@ spy() {
 	STRIP=false run -2 make_target install DESTDIR="$dir/root"
 	STRIP=false make_target install DESTDIR="$dir/root" INSTALL_PROGRAM=install
 	cmp "$build/bin/bk-add" root/usr/local/bin/bk-add
+}
+
+@test "an ordinary user can install programs that are stripped and not writable" {
+	unshare --user --map-user=1000 --map-group=1000 env -u MAKEFLAGS -u STRIP \
+	    make -s -C "$top" -o all BUILD="$build" install-programs DESTDIR="$dir/root" \
+	    INSTALL_PROGRAM='install -s -m 555'
+	[ "$(stat -c %a root/usr/local/bin/bk-add)" = 555 ]
 }
 
 @test "the build uses the environment's NM and PKG_CONFIG, with its compiler flags" {
