@@ -85,6 +85,19 @@ make_target() {
 	prints_nothing awk '!/^#/ && $2 ~ /-[0-9.]+(-|$)/' "$top/.ci/packages"
 }
 
+@test "every installed file belongs to a Debian package" {
+	local pattern
+	make_target install DESTDIR="$dir/root" PREFIX=/usr PUBLIC_LIBDIR=/usr/lib/arch \
+	    UNITDIR=/lib/systemd/system INSTALL_PROGRAM=install
+	cd root
+	[ -s usr/bin/bk-add ]
+	cat "$top"/.debian/{*.install,not-installed} | while read -r pattern _; do
+		# shellcheck disable=SC2086 # the shell expands the pattern
+		[[ $pattern = '#'* || -z $pattern ]] || rm -rf ./$pattern
+	done
+	prints_nothing find . ! -type d
+}
+
 @test "systemd accepts the installed units, users and directories" {
 	make_target install PREFIX="$dir/root"
 	verify_units root/lib/systemd/system/*
