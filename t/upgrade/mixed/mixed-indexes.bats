@@ -23,11 +23,13 @@ setup() {
 	forbid-lag
 }
 
-@test "each release uses and keeps the indexes of the other" {
+@test "each release uses the indexes of the other, and the old one keeps them" {
 	padded_lines 1 1100 | bk-add --roll-size 8M app
 	old bk-ledger index app
-	id=$(index_ledgers)
 	find_equals_scan id700 app
+	# The old index lacks the words after escapes, so it is replaced once.
+	bk-ledger index app
+	id=$(index_ledgers)
 	for _ in 1 2; do
 		small_ledgers app 699 701
 		bk-ledger index app
