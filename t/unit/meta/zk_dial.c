@@ -3,6 +3,7 @@
  * made: the server is absent, silent, not ZooKeeper, or requires TLS or SASL.
  *
  * needs: ZooKeeper server
+ * limit: 180 s
  */
 #include "t/lib/fixtures/zk_world.h"
 #include "t/lib/free_port.h"
