@@ -15,7 +15,7 @@ list_calls() {
 	list_calls >calls
 	grep -q '^display' calls
 	bash -s "$top" <<-'END'
-		pages=("$1"/man/bk-{operate,upgrade}.7)
+		pages=("$1"/man/bk-{operate.7,upgrade.7,ledger-backup.1})
 		. "$1/t/install/vm/instructions.bash"
 		zcat() { cat "${pages[@]}"; }
 		while read -r call; do

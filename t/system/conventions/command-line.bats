@@ -280,6 +280,7 @@ fails_without_descriptors() {
 @test "each command names a missing password file and the reason" {
 	local command
 	for command in bk-add bk-read 'bk-ledger create' 'bk-ledger close'; do
+		# shellcheck disable=SC2086 # the command has two words
 		run ! $command --password-file nowhere log </dev/null
 		[[ $output = *'password file nowhere: No such file or directory' ]]
 	done
