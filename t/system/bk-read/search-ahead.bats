@@ -81,7 +81,8 @@ spreads() {
 }
 
 @test "a scan of a period uses all processors, and bisects no ledger twice" {
-	ship 40 6000
+	# The first 19 logs are opened before any search, and are not searched ahead.
+	ship 120 6000
 	spreads --grep rare --since '2020-06-15 01:02'
 	grep -h 'T01:0[2-9].*rare' in/* | cmp - <(grep -o '2020.*' out)
 	spreads --grep rare --since '2020-06-15 01:02' --until '2020-06-15 01:08'
