@@ -372,9 +372,10 @@ cannot_start() {
 		install -D -m 644 /dev/stdin /etc/systemd/system/bk-server.service.d/local.conf
 	    systemctl enable --now bk-bookied.socket hub-relay.socket'
 	for _ in 1 2; do
+		# The start returns before the sockets listen, and hub-pub waits for the servers.
 		root 'systemctl start bk-server
-		    systemctl is-active {bk-bookied,hub-relay}.socket
 		    hub-pub -m x news
+		    systemctl is-active {bk-bookied,hub-relay}.socket
 		    systemctl stop bk-server'
 		soon_prints '' 'systemctl list-jobs --no-legend'
 		prints '' 'systemctl list-units --no-legend --state=active "bk-bookied*" "hub-*"'
