@@ -10,9 +10,9 @@ import signal
 import sys
 from pathlib import Path
 
-from process import Failure, Process, attempt, output_of, step
+from process import Failure, Process, attempt, output_of, step, wait_until
 from rotators import LOGS, Rotator
-from time_skip import SKIP_FILE, skip_time
+from time_skip import SKIP_FILE, are_asleep, skip_time
 
 HAS_RECORDS = "--records" in sys.argv
 REUSES_LEDGER = "--reuse-ledger" in sys.argv
@@ -85,12 +85,14 @@ class Shipper:
     def is_running(self) -> bool:
         return self.process is not None and self.process.is_running()
 
-    def stay_idle(self, hours: int) -> None:
-        """Let the time pass."""
+    def stay_idle(self, hours: int, bookies: list[Process]) -> None:
+        """Let the time pass once no request is pending, because that would time out."""
         step(f"stay idle for {hours} hours")
         if self.process is None or not self.is_running():
             skip_time(hours * 3600)
             return
+        pids = [process.child.pid for process in (self.process, *bookies)]
+        wait_until(lambda: are_asleep(pids), "bk-add to become idle")
         skip_time(hours * 3600, self.process.child.pid)
 
     def stored(self) -> list[bytes]:

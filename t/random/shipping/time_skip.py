@@ -1,15 +1,18 @@
 """time_skip.py SECONDS [PID]: lets time pass for the programs that load time_skip.so."""
 
 import os
+import re
 import signal
 import struct
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 SKIP_FILE = Path("time-skips")
 SKIP = struct.Struct("qq")
 SKIPS_MAX = 256
+STATE_FIELD = re.compile(r"^(?:State|\w+_ctxt_switches):\s+(\w+)", re.M)
 
 
 def await_later_file_time() -> int:
@@ -22,6 +25,23 @@ def await_later_file_time() -> int:
     while (now := file_time()) == before:
         time.sleep(0.001)
     return now
+
+
+def thread_states(pids: list[int]) -> list[str]:
+    """Return the state and the counts of context switches of each thread."""
+    values = []
+    for pid in pids:
+        for status in Path(f"/proc/{pid}/task").glob("*/status"):
+            with suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+                values += STATE_FIELD.findall(status.read_text())
+    return values
+
+
+def are_asleep(pids: list[int]) -> bool:
+    """Whether all threads sleep at the same time, so that none is serving a request."""
+    before = thread_states(pids)
+    time.sleep(0.02)
+    return not {"R", "D"} & set(before) and thread_states(pids) == before
 
 
 def skip_time(seconds: int, pid: int | None = None) -> None:
