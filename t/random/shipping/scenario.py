@@ -283,8 +283,8 @@ class Scenario:
 
     def stay_idle(self) -> None:
         self.idle_periods += 1
-        self.shipper.stay_idle(self.rng.choice([2, 9, 30, 5 * 24, 20 * 24]),
-                               [bookie.process for bookie in self.bookies])
+        bookies = [bookie.process for bookie in self.bookies if bookie.process]
+        self.shipper.stay_idle(self.rng.choice([2, 9, 30, 5 * 24, 20 * 24]), bookies)
         self.check()
 
     def check_costs(self) -> None:
