@@ -65,6 +65,8 @@ step() {
 
 	[ "$(step 'Returning to 0.4.0' 1)" = 0.4.0 ]
 	old restart_shipper TERM "${options[@]}"
+	# The shipper locks its log before it closes the ledger that its predecessor parked.
+	old wait_until 120 is_shipped
 	step 'Returning to 0.4.0' 2
 	bk-ledger dump >metadata
 	old bk-ledger load -n --cluster "local:$dir/spare" <metadata
