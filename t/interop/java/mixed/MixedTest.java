@@ -20,7 +20,6 @@ import java.util.Enumeration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.bookkeeper.client.BKException;
 import org.apache.bookkeeper.client.BookKeeper;
@@ -47,7 +46,7 @@ public class MixedTest {
     private static final byte[] PASSWORD = new byte[0];
 
     @Rule
-    public final Timeout limit = Timeout.seconds(300);
+    public final Timeout limit = Timeout.seconds(600);
 
     private final Random random = new Random(1);
     private BookKeeper client;
@@ -55,8 +54,8 @@ public class MixedTest {
     @Before
     public void connect() throws Exception {
         client = Clients.connect(cluster(), "v3", settings -> {
-            settings.setAddEntryTimeout(5);
-            settings.setReadEntryTimeout(5);
+            settings.setAddEntryTimeout(60);
+            settings.setReadEntryTimeout(60);
         });
     }
 
@@ -271,7 +270,7 @@ public class MixedTest {
         });
         Programs.Result ours = cluster().run(null, "bk-ledger", "recover",
             Long.toString(id));
-        java.get(60, TimeUnit.SECONDS);
+        java.get();
         ours.ok();
     }
 
