@@ -21,10 +21,14 @@ USES_SHIP = ALTERNATES or "--ship" in sys.argv
 # A header can be all that a run sees. Lines with old times then follow the present.
 UNTIMED = ("|times were moved" + "|no time found" * (not USES_SHIP)) * HAS_RECORDS
 NO_FILE_YET = "does not exist yet|no file matches this pattern yet"
-# These messages are about the cluster, or about a file that is yet to be created.
+# The first run on another program's file can find names such as myapp.1.log beside it,
+# which bk-ship(1) leaves out with a warning.
+FOREIGN_HISTORY = (r"/(app2|app-admin|app\.error|myapp)\.log: "
+                   r"leaving out \d+ older files? that may belong to another program")
+# These messages are about the cluster, a file that is yet to be created, or such names.
 UNRELATED = re.compile(
     f"bookie|writes are stable|: waiting: |continuing after a wait|{NO_FILE_YET}"
-    + UNTIMED)
+    f"|{FOREIGN_HISTORY}{UNTIMED}")
 
 
 def warnings_among(messages: list[str]) -> list[str]:
