@@ -18,17 +18,16 @@
 void
 client_account(struct client *c)
 {
-	size_t unsent = 0, held;
+	size_t unsent = 0, held = 0;
 
-	if (c->peer.conn != NULL)
+	if (c->peer.conn != NULL) {
 		unsent = bk_conn_queued(c->peer.conn) +
 		    bk_buf_len(&c->pending.bytes);
+		held = unsent + bk_conn_retained(c->peer.conn);
+	}
 	if (unsent != c->unsent)
 		c->progress_at = bk_clock_coarse();
 	c->unsent = unsent;
-	if (unsent == 0)
-		c->largest = 0;
-	held = unsent > c->largest ? unsent : c->largest;
 	c->server->queued_bytes += held - c->counted;
 	c->counted = held;
 	overload_check(c->server);

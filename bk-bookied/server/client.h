@@ -42,14 +42,10 @@ struct client {
 	int64_t since;          /* Arrival time of the deferred request. */
 	struct poll_list polls; /* The client's waiting long polls. */
 	/* The part of server.queued_bytes that is due to this client's unsent
-	 * responses. */
+	 * responses. A response counts in full until its last byte is sent. */
 	size_t counted;
 	/* Bytes of the BATCH_READ responses that are still being assembled. */
 	size_t assembling;
-	/* Length of the largest response body queued since the connection's
-	 * output was last empty. It matters for memory accounting, because a
-	 * whole body stays in memory until its last byte is sent. */
-	size_t largest;
 	/* `unsent` is the number of response bytes that are not sent yet.
 	 * `progress_at` is the time at which that number last changed. */
 	size_t unsent;

@@ -167,8 +167,6 @@ count_response(struct client *c, const struct bk_response *resp)
 {
 	struct server_counts *counts = &c->server->counts;
 
-	if (resp->body.len > c->largest)
-		c->largest = resp->body.len;
 	if (resp->status == BK_OK)
 		counts->responses_ok++;
 	else

@@ -698,6 +698,12 @@ bk_conn_queued(const struct bk_conn *c)
 	    (c->secure != NULL ? bk_secure_unsent(c->secure) : 0));
 }
 
+size_t
+bk_conn_retained(const struct bk_conn *c)
+{
+	return (bk_outq_retained(&c->out));
+}
+
 int
 bk_conn_out_ref(struct bk_conn *c, struct bk_bytes body,
     void (*release)(void *arg), void *arg)

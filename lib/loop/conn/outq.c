@@ -35,6 +35,7 @@ drop_first_ref(struct bk_outq *q)
 	struct bk_outq_ref ref = *nth_ref(q, 0);
 
 	q->ref_bytes -= ref.body.len;
+	q->ref_sent = 0;
 	q->head = (q->head + 1) & (q->cap - 1);
 	q->nrefs--;
 	if (ref.release != NULL)
@@ -77,6 +78,12 @@ size_t
 bk_outq_len(const struct bk_outq *q)
 {
 	return (bk_buf_len(&q->copied) + q->ref_bytes);
+}
+
+size_t
+bk_outq_retained(const struct bk_outq *q)
+{
+	return (q->copied.start + q->ref_sent);
 }
 
 static struct iovec
@@ -129,6 +136,7 @@ consume(struct bk_outq *q, size_t len)
 			ref->body.data += len;
 			ref->body.len -= len;
 			q->ref_bytes -= len;
+			q->ref_sent += len;
 			return;
 		}
 		len -= ref->body.len;

@@ -27,6 +27,7 @@ struct bk_outq {
 	size_t nrefs;
 	size_t cap;
 	size_t ref_bytes; /* Total unsent bytes in `refs`. */
+	size_t ref_sent;  /* Bytes already sent from the first reference. */
 };
 
 /* Discard the queued output, and call the release callbacks given to
@@ -38,6 +39,9 @@ void bk_outq_fini(struct bk_outq *q);
 int bk_outq_ref(struct bk_outq *q, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 size_t bk_outq_len(const struct bk_outq *q);
+/* Return the bytes that were sent but stay in memory, because the rest of their
+ * buffer is still queued. */
+size_t bk_outq_retained(const struct bk_outq *q);
 /* Move up to max bytes from the front of the queue into a buffer. Returns the
  * number of bytes moved. */
 size_t bk_outq_take(struct bk_outq *q, uint8_t *to, size_t max);

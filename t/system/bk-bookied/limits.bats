@@ -94,8 +94,7 @@ write_large_add() {
 
 @test "100 silent connections and 100 partial frames use little memory" {
 	local i fd before after
-	stop b1
-	stop_filling_memory
+	stop_for_measuring
 	start_bookie b1
 	before=$(resident_kib)
 	for ((i = 0; i < 100; i++)); do
@@ -109,13 +108,20 @@ write_large_add() {
 	    fail "resident memory grew from $before KiB to $after KiB"
 }
 
+# Stops the bookie. After its next start, only the memory that it uses is resident.
+stop_for_measuring() {
+	stop b1
+	stop_filling_memory
+	ASAN_OPTIONS+=:quarantine_size_mb=0
+}
+
 resident_kib() {
 	awk '/^VmRSS:/ { print $2 }' "/proc/${pid[b1]}/status"
 }
 
 @test "a client that reads no responses is throttled and delays no other client" {
 	local i fd
-	add_big 1
+	add_big 1 1048576
 	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
 	yes "$(read2 1 0)" | head -n 500 | xxd -r -p >&"$fd"
 	still_serves 0
@@ -129,11 +135,11 @@ resident_kib() {
 	    $((500 * (1048576 + 28))) ]
 }
 
-# add_big LEDGER: adds entry 0 with a size of 1 MiB.
+# add_big LEDGER SIZE: adds entry 0 with SIZE bytes.
 add_big() {
 	local fd
 	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
-	write_large_add "$1" 0 1048576 >&"$fd"
+	write_large_add "$1" 0 "$2" >&"$fd"
 	[ "$(timeout 60 head -c 28 <&"$fd" | xxd -p)" = "$(added2 0 "$1" 0)" ]
 }
 
@@ -199,28 +205,58 @@ open_readers() {
 # blocks_no_reads REQUEST: other clients can read small and large entries although
 # 150 connections wait with unread responses to REQUEST.
 blocks_no_reads() {
+	local peak
 	head -c 4000000 /dev/zero >input
 	bk-add -E 1 -W 1 -A 1 --raw=4M large input
 	still_serves 0
 	open_readers 150 "$1"
 	expect "$addr" "$(read2 99 0)" "$(got2 99 0 "$(entry 99 0)")"
-	[ "$(resident_kib)" -lt 600000 ]
 	bk-read --raw large | cmp - input
 	wait_until 30 grep -q "the peer does not read its responses" b1.log
+	# The limit for responses is 256M.
+	peak=$(awk '/^VmHWM:/ { print $2 }' "/proc/${pid[b1]}/status")
+	[ "$peak" -lt 340000 ] || fail "resident memory reached $peak KiB"
 }
 
 # bats test_tags=slow
 @test "many clients that do not read large entries block no other reader" {
-	local fd
-	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
-	write_large_add 77 0 5000000 >&"$fd"
-	[ "$(timeout 60 head -c 28 <&"$fd" | xxd -p)" = "$(added2 0 77 0)" ]
+	stop_for_measuring
+	start_bookie b1
+	add_big 77 5000000
+	blocks_no_reads "$(read2 77 0)"
+}
+
+# with_send_buffer BYTES COMMAND...: execs the command with a listening socket on the port
+# of b1, as systemd does. The kernel buffers BYTES of output for each connection.
+with_send_buffer() {
+	exec python3 -c 'import os, socket, sys
+SO_SNDBUFFORCE = 32
+listener = socket.create_server(("127.0.0.1", int(sys.argv[1])), backlog=200)
+# The kernel doubles the value.
+listener.setsockopt(socket.SOL_SOCKET, SO_SNDBUFFORCE, int(sys.argv[2]) // 2)
+os.dup2(listener.fileno(), 3)
+os.set_inheritable(3, True)
+os.environ.update(LISTEN_PID=str(os.getpid()), LISTEN_FDS="1")
+os.execvp(sys.argv[3], sys.argv[3:])' "${port[b1]}" "$@"
+}
+
+# The kernel takes all but the end of each client's first response. The bookie therefore
+# serves the second request, and keeps both responses in memory.
+# bats test_tags=slow,root
+@test "responses that are almost sent count in full towards the memory limit" {
+	stop_for_measuring
+	start b1 with_send_buffer 4600000 bk-bookied \
+	    --journal "$dir/b1/journal" --data "$dir/b1/data"
+	wait_until 60 grep -q serving b1.log
+	add_big 77 5000000
 	blocks_no_reads "$(read2 77 0)"
 }
 
 # bats test_tags=slow
 @test "many clients that do not read batches block no other reader" {
 	local fd i
+	stop_for_measuring
+	start_bookie b1
 	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
 	for i in {0..9}; do
 		write_large_add 77 "$i" 500000 >&"$fd"
@@ -232,9 +268,7 @@ blocks_no_reads() {
 # Together, the responses exceed the bookie's limit on unsent bytes.
 @test "responses that idle clients have read do not count as unsent" {
 	local fd i
-	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
-	write_large_add 77 0 1000000 >&"$fd"
-	[ "$(timeout 60 head -c 28 <&"$fd" | xxd -p)" = "$(added2 0 77 0)" ]
+	add_big 77 1000000
 	read2 77 0 | xxd -r -p >request
 	for ((i = 0; i < 280; i++)); do
 		exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"

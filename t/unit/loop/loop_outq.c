@@ -86,6 +86,29 @@ test_order(size_t max)
 }
 
 static void
+test_retained(void)
+{
+	struct bk_outq q = {0};
+	uint8_t got[100];
+
+	tap_case("a partly sent buffer stays in memory until its last byte");
+	(void)bk_outq_ref(&q, (struct bk_bytes){source, 100}, NULL, NULL);
+	(void)bk_outq_ref(&q, (struct bk_bytes){source, 50}, NULL, NULL);
+	(void)bk_buf_put(&q.copied, source, 20);
+	is_int(bk_outq_retained(&q), 0, "nothing is retained at first");
+	(void)bk_outq_take(&q, got, 60);
+	(void)bk_outq_take(&q, got, 39);
+	is_int(bk_outq_retained(&q), 99, "a reference's sent part is retained");
+	(void)bk_outq_take(&q, got, 11);
+	is_int(bk_outq_retained(&q), 10, "a released reference does not count");
+	(void)bk_outq_take(&q, got, 45);
+	is_int(bk_outq_retained(&q), 5, "the copies' sent part is retained");
+	(void)bk_outq_take(&q, got, 15);
+	is_int(bk_outq_retained(&q), 0, "an empty queue retains nothing");
+	bk_outq_fini(&q);
+}
+
+static void
 test_discard(void)
 {
 	struct bk_outq q = {0};
@@ -125,6 +148,7 @@ main(void)
 		source[i] = (uint8_t)(i * 31 ^ i >> 8);
 	test_order(SIZE_MAX);
 	test_order(2896);
+	test_retained();
 	test_discard();
 	test_write_error();
 	return (tap_done());
