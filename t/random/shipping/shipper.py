@@ -90,13 +90,13 @@ class Shipper:
         return self.process is not None and self.process.is_running()
 
     def stay_idle(self, hours: int, bookies: list[Process]) -> None:
-        """Let the time pass once no request is pending, because that would time out."""
+        """Wait for idleness, then skip the time. A pending request would time out."""
         step(f"stay idle for {hours} hours")
         if self.process is None or not self.is_running():
             skip_time(hours * 3600)
             return
         pids = [process.child.pid for process in (self.process, *bookies)]
-        wait_until(lambda: are_asleep(pids), "bk-add to become idle")
+        wait_until(lambda: are_asleep(pids), "bk-add and the bookies to become idle")
         skip_time(hours * 3600, self.process.child.pid)
 
     def stored(self) -> list[bytes]:

@@ -38,7 +38,7 @@ def thread_states(pids: list[int]) -> list[str]:
 
 
 def are_asleep(pids: list[int]) -> bool:
-    """Whether all threads sleep at the same time, so that none is serving a request."""
+    """Return whether no thread of these processes runs during 20 ms."""
     before = thread_states(pids)
     time.sleep(0.02)
     return not {"R", "D"} & set(before) and thread_states(pids) == before
