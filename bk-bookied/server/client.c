@@ -18,18 +18,18 @@
 void
 client_account(struct client *c)
 {
-	size_t unsent = 0, held = 0;
+	size_t unsent = 0, in_memory = 0;
 
 	if (c->peer.conn != NULL) {
 		unsent = bk_conn_queued(c->peer.conn) +
 		    bk_buf_len(&c->pending.bytes);
-		held = unsent + bk_conn_retained(c->peer.conn);
+		in_memory = unsent + bk_conn_retained(c->peer.conn);
 	}
 	if (unsent != c->unsent)
 		c->progress_at = bk_clock_coarse();
 	c->unsent = unsent;
-	c->server->queued_bytes += held - c->counted;
-	c->counted = held;
+	c->server->queued_bytes += in_memory - c->counted;
+	c->counted = in_memory;
 	overload_check(c->server);
 	bk_server_conn_pause(&c->peer, PAUSED_OUTPUT,
 	    unsent > CLIENT_QUEUED_MAX);

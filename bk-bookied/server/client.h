@@ -41,8 +41,8 @@ struct client {
 	struct bk_buf deferred;
 	int64_t since;          /* Arrival time of the deferred request. */
 	struct poll_list polls; /* The client's waiting long polls. */
-	/* The part of server.queued_bytes that is due to this client's unsent
-	 * responses. A response counts in full until its last byte is sent. */
+	/* This client's part of server.queued_bytes: its unsent bytes, and the
+	 * sent bytes that are still in memory. */
 	size_t counted;
 	/* Bytes of the BATCH_READ responses that are still being assembled. */
 	size_t assembling;
@@ -79,8 +79,8 @@ struct server {
 	struct client_list awaiting_name;
 	/* Closed clients, which are freed at the end of the loop iteration. */
 	struct client_list closed;
-	size_t queued_bytes; /* Unsent response bytes of all clients. */
-	/* The limit on unsent response bytes; see overload.c. */
+	size_t queued_bytes; /* Memory used by the responses of all clients. */
+	/* The limit on queued_bytes; see overload.c. */
 	size_t max_queued_bytes;
 	struct bk_timer *sweep;
 	bool sweep_scheduled;

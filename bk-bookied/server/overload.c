@@ -8,8 +8,8 @@
  */
 #include "bk-bookied/server/client.h"
 
-/* Each connection may queue this many response bytes even while the server's
- * total of unsent bytes exceeds its limit. */
+/* Each connection may queue this many response bytes even while
+ * server.queued_bytes exceeds its limit. */
 #define ALLOWANCE ((size_t)32 * 1024)
 #define SWEEP_INTERVAL (50 * BK_MS)
 /* When memory is short, a connection may be closed if its peer has read no
@@ -61,8 +61,8 @@ overload_sweep(void *arg)
 	int64_t now = bk_clock_coarse();
 	struct client *c, *next;
 
-	/* Recount each connection's unsent bytes first. The stored counts can
-	 * be too high, because they are not updated after every write. */
+	/* Recount each connection's responses first. The stored counts can be
+	 * too high, because they are not updated after every write. */
 	TAILQ_FOREACH(c, &s->all, all)
 		client_account(c);
 	for (c = TAILQ_FIRST(&s->all); c != NULL && is_near_limit(s);

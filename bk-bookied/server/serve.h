@@ -24,9 +24,9 @@ struct server_config {
 	const struct bk_tree *tree;
 	size_t max_connections;
 	size_t max_frame; /* The frame limit; 0 selects BK_FRAME_DEFAULT. */
-	/* The limit on unsent response bytes. Near it, the server closes the
-	 * connections that do not read. Above it, large reads fail with
-	 * BK_ETOOMANY. */
+	/* The limit on the memory of queued responses. Near it, the server
+	 * closes the connections that do not read. Above it, large reads fail
+	 * with BK_ETOOMANY. */
 	size_t max_queued_bytes;
 	/* Time limit in ns for a pause within a frame. */
 	int64_t frame_timeout;

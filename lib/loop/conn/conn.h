@@ -132,7 +132,8 @@ void bk_conn_push(struct bk_conn *conn);
  * with 0. Each burst costs a system call. */
 void bk_conn_limit_bursts(struct bk_conn *conn, size_t bytes);
 size_t bk_conn_queued(const struct bk_conn *conn);
-/* Return the output bytes that stay in memory although they were sent; see outq.h. */
+/* Return the number of sent bytes that are still in memory because the rest of
+ * their buffer is queued. */
 size_t bk_conn_retained(const struct bk_conn *conn);
 /* Queue body after the current output without copying it. release(arg) is
  * called once the bytes have been sent or the connection has ended. Returns 0,

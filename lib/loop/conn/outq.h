@@ -39,8 +39,8 @@ void bk_outq_fini(struct bk_outq *q);
 int bk_outq_ref(struct bk_outq *q, struct bk_bytes body,
     void (*release)(void *arg), void *arg);
 size_t bk_outq_len(const struct bk_outq *q);
-/* Return the bytes that were sent but stay in memory, because the rest of their
- * buffer is still queued. */
+/* Return the number of sent bytes that are still in memory because the rest of
+ * their buffer is queued. */
 size_t bk_outq_retained(const struct bk_outq *q);
 /* Move up to max bytes from the front of the queue into a buffer. Returns the
  * number of bytes moved. */

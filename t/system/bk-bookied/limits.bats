@@ -94,7 +94,7 @@ write_large_add() {
 
 @test "100 silent connections and 100 partial frames use little memory" {
 	local i fd before after
-	stop_for_measuring
+	stop_for_memory_test
 	start_bookie b1
 	before=$(resident_kib)
 	for ((i = 0; i < 100; i++)); do
@@ -108,8 +108,8 @@ write_large_add() {
 	    fail "resident memory grew from $before KiB to $after KiB"
 }
 
-# Stops the bookie. After its next start, only the memory that it uses is resident.
-stop_for_measuring() {
+# Stops the bookie, and disables the allocator checks that keep unused memory resident.
+stop_for_memory_test() {
 	stop b1
 	stop_filling_memory
 	ASAN_OPTIONS+=:quarantine_size_mb=0
@@ -213,41 +213,41 @@ blocks_no_reads() {
 	expect "$addr" "$(read2 99 0)" "$(got2 99 0 "$(entry 99 0)")"
 	bk-read --raw large | cmp - input
 	wait_until 30 grep -q "the peer does not read its responses" b1.log
-	# The limit for responses is 256M.
+	# Responses may use 256M (262144 KiB). The rest is for the bookie's other memory.
 	peak=$(awk '/^VmHWM:/ { print $2 }' "/proc/${pid[b1]}/status")
 	[ "$peak" -lt 340000 ] || fail "resident memory reached $peak KiB"
 }
 
 # bats test_tags=slow
 @test "many clients that do not read large entries block no other reader" {
-	stop_for_measuring
+	stop_for_memory_test
 	start_bookie b1
 	add_big 77 5000000
 	blocks_no_reads "$(read2 77 0)"
 }
 
-# with_send_buffer BYTES COMMAND...: execs the command with a listening socket on the port
-# of b1, as systemd does. The kernel buffers BYTES of output for each connection.
-with_send_buffer() {
-	exec python3 -c 'import os, socket, sys
-SO_SNDBUFFORCE = 32
+# start_with_send_buffer BYTES: starts b1 with a listening socket, as systemd does. The
+# kernel buffers BYTES of output for each connection.
+start_with_send_buffer() {
+	start b1 with_ready_fd b1.ready python3 -c 'import os, socket, sys
+SO_SNDBUFFORCE = 32  # Unlike SO_SNDBUF, it may exceed wmem_max.
 listener = socket.create_server(("127.0.0.1", int(sys.argv[1])), backlog=200)
 # The kernel doubles the value.
 listener.setsockopt(socket.SOL_SOCKET, SO_SNDBUFFORCE, int(sys.argv[2]) // 2)
 os.dup2(listener.fileno(), 3)
 os.set_inheritable(3, True)
 os.environ.update(LISTEN_PID=str(os.getpid()), LISTEN_FDS="1")
-os.execvp(sys.argv[3], sys.argv[3:])' "${port[b1]}" "$@"
+os.execvp(sys.argv[3], sys.argv[3:])' "${port[b1]}" "$1" bk-bookied \
+	    --journal "$dir/b1/journal" --data "$dir/b1/data" --ready-fd 5
+	await_ready b1
 }
 
-# The kernel takes all but the end of each client's first response. The bookie therefore
-# serves the second request, and keeps both responses in memory.
+# The kernel accepts all but the last 512 KiB or less of each client's first response.
+# The bookie then serves the second request, and keeps both responses in memory.
 # bats test_tags=slow,root
-@test "responses that are almost sent count in full towards the memory limit" {
-	stop_for_measuring
-	start b1 with_send_buffer 4600000 bk-bookied \
-	    --journal "$dir/b1/journal" --data "$dir/b1/data"
-	wait_until 60 grep -q serving b1.log
+@test "partly sent responses count in full towards the memory limit" {
+	stop_for_memory_test
+	start_with_send_buffer 4600000
 	add_big 77 5000000
 	blocks_no_reads "$(read2 77 0)"
 }
@@ -255,7 +255,7 @@ os.execvp(sys.argv[3], sys.argv[3:])' "${port[b1]}" "$@"
 # bats test_tags=slow
 @test "many clients that do not read batches block no other reader" {
 	local fd i
-	stop_for_measuring
+	stop_for_memory_test
 	start_bookie b1
 	exec {fd}<>"/dev/tcp/127.0.0.1/${port[b1]}"
 	for i in {0..9}; do

@@ -91,7 +91,7 @@ test_retained(void)
 	struct bk_outq q = {0};
 	uint8_t got[100];
 
-	tap_case("a partly sent buffer stays in memory until its last byte");
+	tap_case("a partly sent buffer is retained until all of it is sent");
 	(void)bk_outq_ref(&q, (struct bk_bytes){source, 100}, NULL, NULL);
 	(void)bk_outq_ref(&q, (struct bk_bytes){source, 50}, NULL, NULL);
 	(void)bk_buf_put(&q.copied, source, 20);
@@ -102,7 +102,7 @@ test_retained(void)
 	(void)bk_outq_take(&q, got, 11);
 	is_int(bk_outq_retained(&q), 10, "a released reference does not count");
 	(void)bk_outq_take(&q, got, 45);
-	is_int(bk_outq_retained(&q), 5, "the copies' sent part is retained");
+	is_int(bk_outq_retained(&q), 5, "sent copied output is retained");
 	(void)bk_outq_take(&q, got, 15);
 	is_int(bk_outq_retained(&q), 0, "an empty queue retains nothing");
 	bk_outq_fini(&q);
