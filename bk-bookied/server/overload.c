@@ -48,10 +48,21 @@ overload_check(struct server *s)
 }
 
 static bool
-is_stalled(const struct client *c, int64_t now)
+has_large_output(const struct client *c)
 {
-	return (c->counted > ALLOWANCE && bk_conn_queued(c->peer.conn) > 0 &&
-	    now - c->progress_at >= STALLED_AFTER);
+	return (c->counted > ALLOWANCE && bk_conn_queued(c->peer.conn) > 0);
+}
+
+/* A slow reader can take seconds to empty enough of a large socket buffer for
+ * another write, so bytes that leave that buffer count as progress too. */
+static void
+sample_progress(struct client *c, int64_t now)
+{
+	uint64_t delivered = bk_conn_progress(c->peer.conn).delivered;
+
+	if (delivered != c->delivered)
+		c->progress_at = now;
+	c->delivered = delivered;
 }
 
 void
@@ -68,7 +79,10 @@ overload_sweep(void *arg)
 	for (c = TAILQ_FIRST(&s->all); c != NULL && is_near_limit(s);
 	     c = next) {
 		next = TAILQ_NEXT(c, all);
-		if (is_stalled(c, now))
+		if (!has_large_output(c))
+			continue;
+		sample_progress(c, now);
+		if (now - c->progress_at >= STALLED_AFTER)
 			client_events.end(c, BK_CONN_STALLED,
 			    "the peer does not read its responses, and other "
 			    "clients need the memory that buffers "
