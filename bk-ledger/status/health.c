@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -43,6 +44,7 @@ struct problem {
 	struct bk_buf command[FIXES], note[FIXES];
 	int nfixes;
 	bool is_warning, is_shown;
+	int shown_fixes;
 };
 
 struct health {
@@ -345,7 +347,7 @@ problem_lines(const struct problem *p)
 {
 	size_t n = lines_of(bk_buf_len(&p->text));
 
-	for (int i = 0; i < p->nfixes; i++)
+	for (int i = 0; i < p->shown_fixes; i++)
 		n += lines_of(bk_buf_len(&p->command[i]) + strlen("  # ") +
 		    bk_buf_len(&p->note[i]));
 	return (n);
@@ -361,9 +363,9 @@ is_first_of_kind(const struct health *h, size_t index)
 }
 
 /* Choose which problems to show so that the report fits on one screen. First
- * choose one problem of each kind (each message format), then fill the
- * remaining lines with other problems. Always show at least one problem. Return
- * the number of problems omitted. */
+ * choose one problem of each kind (each message format), if necessary with only
+ * its first fix. Then fill the remaining lines with other problems. Always show
+ * the first problem whole. Return the number of problems omitted. */
 static size_t
 choose_problems(struct health *h)
 {
@@ -376,15 +378,19 @@ choose_problems(struct health *h)
 	for (int pass = 0; pass < 2; pass++)
 		for (size_t i = 0; i < h->nproblems; i++) {
 			struct problem *p = &h->problems[i];
-			size_t lines = problem_lines(p);
+			size_t most =
+			    i == 0 || h->style.all ? SIZE_MAX : SCREEN_LINES;
 
 			if (p->is_shown ||
-			    (pass == 0 && !is_first_of_kind(h, i)) ||
-			    (i > 0 && !h->style.all &&
-				used + lines > SCREEN_LINES))
+			    (pass == 0 && !is_first_of_kind(h, i)))
+				continue;
+			p->shown_fixes = p->nfixes;
+			if (pass == 0 && used + problem_lines(p) > most)
+				p->shown_fixes = MIN(p->nfixes, 1);
+			if (used + problem_lines(p) > most)
 				continue;
 			p->is_shown = true;
-			used += lines;
+			used += problem_lines(p);
 			omitted--;
 		}
 	return (omitted);
@@ -396,7 +402,7 @@ print_problem(const struct health *h, const struct problem *p)
 	print_column(h, p->is_warning ? "warning" : "problem", LABEL_WIDTH);
 	print_buf(&p->text);
 	(void)putchar('\n');
-	for (int i = 0; i < p->nfixes; i++) {
+	for (int i = 0; i < p->shown_fixes; i++) {
 		print_column(h, i == 0 ? "fix" : "or", LABEL_WIDTH);
 		print_buf(&p->command[i]);
 		if (bk_buf_len(&p->note[i]) > 0)
@@ -410,6 +416,7 @@ static void
 print_text(struct health *h)
 {
 	size_t omitted = choose_problems(h);
+	bool omits_fixes = false;
 
 	for (int i = 0; i < HEALTH_CHECKS; i++) {
 		if (!is_printed(h, i))
@@ -421,13 +428,20 @@ print_text(struct health *h)
 	}
 	if (h->terminal && h->nproblems > 0)
 		(void)putchar('\n');
-	for (size_t i = 0; i < h->nproblems; i++)
-		if (h->problems[i].is_shown)
-			print_problem(h, &h->problems[i]);
+	for (size_t i = 0; i < h->nproblems; i++) {
+		const struct problem *p = &h->problems[i];
+
+		if (p->is_shown)
+			print_problem(h, p);
+		omits_fixes |= p->shown_fixes < p->nfixes;
+	}
 	if (omitted > 0) {
 		print_column(h, "more", LABEL_WIDTH);
 		(void)printf("%zu more problem(s); --all shows them\n",
 		    omitted);
+	} else if (omits_fixes) {
+		print_column(h, "more", LABEL_WIDTH);
+		(void)puts("further fixes; --all shows them");
 	}
 }
 

@@ -439,6 +439,23 @@ run_fix() {
 	[[ $(bk-ledger bookies "$(id_of b1)") =~ writable$'\t'[0-9]+$ ]]
 }
 
+# bats test_tags=store:local
+@test "a problem whose fixes exceed the screen is shown with its first fix" {
+	local id
+	id=z$(printf '%0230d' 0).example.org:3181
+	healthy_cluster 3
+	bk-ledger bookie --read-only "$(id_of b1)"
+	bk-ledger dump >backup
+	awk -v id="$id" -v OFS='\t' '$1 == "cookie" { $2 = id; print; exit }' backup |
+	    bk-ledger load
+	run -1 script -qec 'bk-ledger status' /dev/null
+	[ "$(tr -d '\r' <<<"$output" | fold -w 80 | wc -l)" -le 23 ]
+	[[ $output == *"bookie $id is down"*'systemctl restart'*'--all shows them'* ]]
+	[[ $output != *--accept-damage* ]]
+	run -1 bk-ledger status --all
+	[[ $output == *--accept-damage* && $output != *'--all shows them'* ]]
+}
+
 # bats test_tags=store:zk
 @test "the fix for a cluster that was never created does not depend on the message" {
 	new_cluster
