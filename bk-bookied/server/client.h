@@ -46,10 +46,14 @@ struct client {
 	size_t counted;
 	/* Bytes of the BATCH_READ responses that are still being assembled. */
 	size_t assembling;
-	size_t unsent; /* Response bytes that are not sent yet. */
-	/* Bytes that the peer had acknowledged at the last sweep. */
+	/* `unsent` is the number of response bytes that are not sent yet.
+	 * `progress_at` is the time at which that number last changed. */
+	size_t unsent;
+	int64_t progress_at;
+	/* The number of bytes that the peer has acknowledged, and the time of
+	 * the sweep that last saw that number change. */
 	uint64_t delivered;
-	int64_t progress_at; /* When `unsent` or `delivered` last changed. */
+	int64_t delivered_at;
 	TAILQ_ENTRY(client) all; /* Link in server.all or server.closed. */
 	TAILQ_ENTRY(client) with_pending; /* Link in server.with_pending. */
 	/* Link in server.waiting or server.awaiting_name, while a request of

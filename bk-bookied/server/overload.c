@@ -3,8 +3,9 @@
  * that do not read their responses from blocking other clients.
  *
  * Near the limit, a periodic check (the sweep) closes the connections whose
- * peers have stopped reading. Above the limit, read requests are refused,
- * except that every connection may still queue a few small entries.
+ * peers have stopped reading. Above the limit, it also closes those of slow
+ * readers, and read requests are refused, except that every connection may
+ * still queue a few small entries.
  */
 #include "bk-bookied/server/client.h"
 
@@ -47,22 +48,23 @@ overload_check(struct server *s)
 	bk_timer_set(s->sweep, SWEEP_INTERVAL);
 }
 
-static bool
-has_large_output(const struct client *c)
-{
-	return (c->counted > ALLOWANCE && bk_conn_queued(c->peer.conn) > 0);
-}
-
 /* A slow reader can take seconds to empty enough of a large socket buffer for
- * another write, so bytes that leave that buffer count as progress too. */
-static void
-sample_progress(struct client *c, int64_t now)
+ * another write. If `spares_slow` is set, bytes that leave that buffer count as
+ * progress too. */
+static bool
+is_stalled(struct client *c, bool spares_slow, int64_t now)
 {
-	uint64_t delivered = bk_conn_progress(c->peer.conn).delivered;
+	uint64_t delivered;
 
+	if (c->counted <= ALLOWANCE || bk_conn_queued(c->peer.conn) == 0)
+		return (false);
+	delivered = bk_conn_progress(c->peer.conn).delivered;
 	if (delivered != c->delivered)
-		c->progress_at = now;
+		c->delivered_at = now;
 	c->delivered = delivered;
+	if (spares_slow && now - c->delivered_at < STALLED_AFTER)
+		return (false);
+	return (now - c->progress_at >= STALLED_AFTER);
 }
 
 void
@@ -71,18 +73,17 @@ overload_sweep(void *arg)
 	struct server *s = arg;
 	int64_t now = bk_clock_coarse();
 	struct client *c, *next;
+	bool is_within_limit;
 
 	/* Recount each connection's responses first. The stored counts can be
 	 * too high, because they are not updated after every write. */
 	TAILQ_FOREACH(c, &s->all, all)
 		client_account(c);
+	is_within_limit = s->queued_bytes <= s->max_queued_bytes;
 	for (c = TAILQ_FIRST(&s->all); c != NULL && is_near_limit(s);
 	     c = next) {
 		next = TAILQ_NEXT(c, all);
-		if (!has_large_output(c))
-			continue;
-		sample_progress(c, now);
-		if (now - c->progress_at >= STALLED_AFTER)
+		if (is_stalled(c, is_within_limit, now))
 			client_events.end(c, BK_CONN_STALLED,
 			    "the peer does not read its responses, and other "
 			    "clients need the memory that buffers "

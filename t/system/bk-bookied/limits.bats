@@ -265,17 +265,32 @@ os.execvp(sys.argv[3], sys.argv[3:])' "${port[b1]}" "$1" bk-bookied \
 	blocks_no_reads "$(v2 7 0000 "$(i64 77)$(i64 0)$(i64 1)0000000a$(i64 5242880)")"
 }
 
+# read_slowly READERS IDLE RATE: runs slow-reader.py.
+read_slowly() {
+	read2 77 0 | xxd -r -p >request
+	python3 "$BATS_TEST_DIRNAME/slow-reader.py" "${port[b1]}" "$@"
+}
+
 # The kernel lets the bookie write again only after a large part of the socket's buffer
 # has been sent, which takes this client several seconds.
 # bats test_tags=slow
 @test "near the memory limit, a client that reads slowly stays connected" {
 	add_big 77 5000000
-	read2 77 0 | xxd -r -p >request
-	until python3 "$BATS_TEST_DIRNAME/slow-reader.py" "${port[b1]}" request 5000028 b1.log; do
+	until read_slowly 1 47 250000; do
 		[ $? -eq 75 ]
 		stop b1
 		start_bookie b1
 	done
+	grep -q "the peer does not read its responses" b1.log
+}
+
+# Otherwise slow clients could make the bookie refuse the reads of all others. The last
+# of 54 responses exceeds the limit.
+# bats test_tags=slow
+@test "above the memory limit, a client that reads slowly is disconnected" {
+	add_big 77 5000000
+	run ! read_slowly 54 0 100000
+	[[ $output == *'were disconnected'* ]]
 	grep -q "the peer does not read its responses" b1.log
 }
 
