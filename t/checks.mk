@@ -49,7 +49,7 @@ check-release: prepare-java
 	@$(MAKE) --no-print-directory mutants
 
 mutants: prepare-quick
-	t/sim/reverts/run $(PATCHES)
+	t/mutants/run $(PATCHES)
 
 check-long: prepare-java prepare-deep
 	@.ci/install recipes apache

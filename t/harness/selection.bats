@@ -98,7 +98,7 @@ is_in_code() {
 	END
 }
 
-@test "make check-release runs the patches of t/sim/reverts, and each still applies" {
-	env -u MAKEFLAGS make -n -C "$top" check-release | grep '^t/sim/reverts/run *$'
-	"$top/t/sim/reverts/run" -n
+@test "make check-release runs the patches of t/mutants, and each still applies" {
+	env -u MAKEFLAGS make -n -C "$top" check-release | grep '^t/mutants/run *$'
+	"$top/t/mutants/run" -n
 }

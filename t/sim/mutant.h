@@ -2,7 +2,7 @@
  * mutant.h - deliberate bugs (mutants) that show that the invariant checks can
  * fail. At most one is active at a time. Each is injected into the simulated
  * disk, network, metadata store or bookie wrapper, never into the code under
- * test. t/sim/reverts puts former faults back into that code.
+ * test. t/mutants puts former faults back into that code.
  */
 #ifndef T_MUTANT_H
 #define T_MUTANT_H
