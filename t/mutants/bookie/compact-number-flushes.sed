@@ -1,6 +1,6 @@
 # bk-bookied/store/maintenance/store_compact.c
 # A compaction flushes the active memtable first.
-# test: t/unit/bookie/compact_number.c
+# test: t/unit/bookie/jobs/compact_number.c
 # case: a compaction's output sorts between the logs and the memtables
 # expect: the output precedes the active memtable
 s/else if (!store_freeze(s))/else if (false)/

@@ -1,6 +1,6 @@
 # bk-bookied/journal/syncer.c
 # A failed sync of the journal is fatal.
-# test: t/unit/bookie/journal_fault.c
+# test: t/unit/bookie/journal/journal_fault.c
 # case: a batch failure is fatal: failed sync
 # expect: failed sync: the batch is not reported as durable
 /^write_slot(/,/^}/s/disk_sync(s->fd) == -1/(void)disk_sync(s->fd), false/

@@ -1,6 +1,6 @@
 # bk-bookied/server/ledger_name.c
 # A right with a pattern does not cover a ledger without metadata.
-# test: t/unit/bookie/ledger_name.c
+# test: t/unit/bookie/server/ledger_name.c
 # case: the absence of a ledger is not cached
 # expect: a nonexistent ledger is EUA
 /^look_up(/,/^}/s/status = BK_EUA/status = BK_OK/

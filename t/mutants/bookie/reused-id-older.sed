@@ -1,6 +1,6 @@
 # bk-bookied/cluster/history/reused_ids.c
 # A ledger that is older than the lost update keeps its entries.
-# test: t/unit/bookie/loss_rules.c
+# test: t/unit/bookie/cluster/loss_rules.c
 # case: entries under a reused id are discarded only with consent
 # expect: an older ledger is kept
 /^note_if_reused(/,/^}/s/v->created_ms <= s->lost\.latest_ms/false/
