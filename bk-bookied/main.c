@@ -9,7 +9,7 @@
 #include "base/log/log.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "config/keys/trust_config.h"
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 
 #include <errno.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* main.c - hub-pub, which publishes its input as messages to a topic. */
 #include "config/opt/complete.h"
-#include "daemon/inetd.h"
+#include "daemon/conn/inetd.h"
 #include "hub-pub/hint.h"
 #include "hub-pub/publish.h"
 #include "tool/ignored_input.h"

@@ -1,6 +1,6 @@
 /* main.c - parses the options of hub-relay and runs the mode they select. */
 #include "config/keys/trust_config.h"
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 #include "hub-relay/admin/delete.h"
 #include "hub-relay/admin/ignored.h"
 #include "hub-relay/admin/list.h"

@@ -2,7 +2,7 @@
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "config/opt/opt.h"
-#include "daemon/inetd.h"
+#include "daemon/conn/inetd.h"
 #include "hub-sub/conf/ignored.h"
 #include "hub-sub/conf/operands.h"
 #include "hub-sub/conf/topic_list.h"

@@ -2,7 +2,7 @@
 #include "bk-add/listen/acceptor.h"
 
 #include "base/log/log.h"
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 
 #include <poll.h>
 #include <sys/param.h>

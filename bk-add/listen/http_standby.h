@@ -4,7 +4,7 @@
 #define ADD_HTTP_STANDBY_H
 
 #include "bk-add/listen/endpoints.h"
-#include "daemon/loop_thread.h"
+#include "daemon/process/loop_thread.h"
 
 /* The members are private. Initialize the struct to zero. */
 struct http_standby {

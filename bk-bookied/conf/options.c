@@ -4,8 +4,8 @@
 #include "base/log/log.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
-#include "daemon/memory_limit.h"
-#include "daemon/reload.h"
+#include "daemon/process/memory_limit.h"
+#include "daemon/settings/reload.h"
 #include "env/env.h"
 #include "meta/bookie/registry.h"
 

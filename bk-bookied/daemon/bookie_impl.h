@@ -11,7 +11,7 @@
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/store/store.h"
-#include "daemon/web.h"
+#include "daemon/http/web.h"
 
 enum { NSIGNALS = 5, NSTOP_SIGNALS = 2 };
 

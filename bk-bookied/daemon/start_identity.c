@@ -10,7 +10,7 @@
 #include "bk-bookied/cluster/session/membership.h"
 #include "bk-bookied/cluster/session/old_store.h"
 #include "config/opt/common.h"
-#include "daemon/new_dirs.h"
+#include "daemon/process/new_dirs.h"
 #include "meta/bookie/admin_cmd.h"
 
 #include <errno.h>

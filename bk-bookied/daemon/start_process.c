@@ -6,9 +6,9 @@
 
 #include "base/log/log.h"
 #include "bk-bookied/conf/owner.h"
-#include "daemon/new_dirs.h"
-#include "daemon/process.h"
-#include "daemon/watchdog.h"
+#include "daemon/process/new_dirs.h"
+#include "daemon/process/process.h"
+#include "daemon/process/watchdog.h"
 
 #include <errno.h>
 #include <signal.h>

@@ -11,7 +11,7 @@
 #include "bk-bookied/daemon/start_timeout.h"
 #include "bk-bookied/files/logs.h"
 #include "config/opt/common.h"
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 
 #include <errno.h>
 #include <inttypes.h>

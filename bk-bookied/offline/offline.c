@@ -8,7 +8,7 @@
 #include "bk-bookied/offline/inspect.h"
 #include "bk-bookied/offline/locks.h"
 #include "config/opt/common.h"
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 
 #include <sysexits.h>
 

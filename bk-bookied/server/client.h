@@ -12,7 +12,7 @@
 #include "bk-bookied/server/response.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
-#include "daemon/server_conn.h"
+#include "daemon/conn/server_conn.h"
 
 #include <bsd/sys/queue.h>
 

@@ -5,7 +5,7 @@
 #ifndef BOOKIE_SERVE_H
 #define BOOKIE_SERVE_H
 
-#include "daemon/conn_set.h"
+#include "daemon/conn/conn_set.h"
 
 #include <stdbool.h>
 #include <stddef.h>

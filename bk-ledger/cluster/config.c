@@ -11,9 +11,9 @@
 #include "config/opt/common.h"
 #include "config/opt/config_table.h"
 #include "connect/local.h"
-#include "daemon/clash.h"
-#include "daemon/guards.h"
-#include "daemon/memory_limit.h"
+#include "daemon/process/memory_limit.h"
+#include "daemon/settings/clash.h"
+#include "daemon/settings/guards.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #include "base/log/log.h"
 #include "client/hub/hub.h"
 #include "crypto/digest.h"
-#include "daemon/advertise.h"
+#include "daemon/settings/advertise.h"
 #include "format/split/framing.h"
 #include "loop/listen/listen.h"
 #include "meta/bookie/registry.h"

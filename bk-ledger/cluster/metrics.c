@@ -15,7 +15,7 @@
 #include "bk-ledger/common/zookeeper_servers.h"
 
 #include "config/opt/common.h"
-#include "daemon/inetd.h"
+#include "daemon/conn/inetd.h"
 #include "format/print/metrics.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/ledger/all_ledgers.h"

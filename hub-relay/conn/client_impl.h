@@ -6,8 +6,8 @@
 #define HUB_CLIENT_IMPL_H
 
 #include "client/hub/hub_codec.h"
-#include "daemon/conn_set.h"
-#include "daemon/server_conn.h"
+#include "daemon/conn/conn_set.h"
+#include "daemon/conn/server_conn.h"
 #include "hub-relay/conn/client.h"
 
 struct handover_queue;

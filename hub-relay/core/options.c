@@ -3,8 +3,8 @@
 
 #include "config/opt/common.h"
 #include "connect/hubs.h"
-#include "daemon/memory_limit.h"
-#include "daemon/reload.h"
+#include "daemon/process/memory_limit.h"
+#include "daemon/settings/reload.h"
 #include "env/env.h"
 #include "format/topic_name.h"
 

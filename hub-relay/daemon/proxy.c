@@ -5,7 +5,7 @@
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/hubs.h"
-#include "daemon/peer.h"
+#include "daemon/conn/peer.h"
 #include "loop/core/addr.h"
 #include "loop/listen/listen.h"
 

@@ -4,7 +4,7 @@
 #ifndef HUB_RELAY_IMPL_H
 #define HUB_RELAY_IMPL_H
 
-#include "daemon/web.h"
+#include "daemon/http/web.h"
 #include "hub-relay/core/hub.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/daemon/peer_sync.h"

@@ -7,7 +7,7 @@
 #ifndef HUB_SERVER_H
 #define HUB_SERVER_H
 
-#include "daemon/conn_set.h"
+#include "daemon/conn/conn_set.h"
 #include "hub-relay/conn/client.h"
 
 struct client;

@@ -5,11 +5,11 @@
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
-#include "daemon/clash.h"
-#include "daemon/detach.h"
-#include "daemon/inetd.h"
-#include "daemon/logging.h"
-#include "daemon/process.h"
+#include "daemon/conn/inetd.h"
+#include "daemon/process/detach.h"
+#include "daemon/process/logging.h"
+#include "daemon/process/process.h"
+#include "daemon/settings/clash.h"
 
 #include <bsd/string.h>
 #include <errno.h>

@@ -11,8 +11,8 @@
 #ifndef BK_START_H
 #define BK_START_H
 
-#include "daemon/guards.h"
-#include "daemon/sockets.h"
+#include "daemon/conn/sockets.h"
+#include "daemon/settings/guards.h"
 
 struct bk_daemon_options {
 	struct bk_opt_list listen; /* Addresses for bk_listen_bind(). */

@@ -7,7 +7,7 @@
 #include "config/opt/common.h"
 #include "config/opt/config.h"
 #include "connect/runtime.h"
-#include "daemon/logging.h"
+#include "daemon/process/logging.h"
 #include "meta/chain/shipper_record.h"
 
 #include <bsd/string.h>

@@ -5,7 +5,7 @@
 #include "t/sim/hubs/world.h"
 
 #include "crypto/trust.h"
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 #include "hub-relay/daemon/relay_impl.h"
 #include "t/lib/hub_rules.h"
 

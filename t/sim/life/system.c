@@ -1,6 +1,6 @@
 /* system.c - replaces what a service uses of its real process and configuration. */
 #include "base/os/blocking.h"
-#include "daemon/watchdog.h"
+#include "daemon/process/watchdog.h"
 #include "env/context.h"
 #include "loop/core/loop.h"
 #include "loop/listen/listen.h"

@@ -1,6 +1,6 @@
 /* ports_file.c - tests writing the file of a daemon's --ports-file option. */
 #include "base/log/log.h"
-#include "daemon/sockets.h"
+#include "daemon/conn/sockets.h"
 #include "t/lib/tap.h"
 
 #include <limits.h>

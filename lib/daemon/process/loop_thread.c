@@ -1,5 +1,5 @@
 /* loop_thread.c - starts and stops a thread that runs an event loop. */
-#include "daemon/loop_thread.h"
+#include "daemon/process/loop_thread.h"
 
 #include "base/os/thread.h"
 

@@ -5,7 +5,7 @@
  * exited, reports the outcome, and exits. The daemon is therefore not a child of
  * the client and cannot become its zombie.
  */
-#include "daemon/detach.h"
+#include "daemon/process/detach.h"
 
 #include "base/file/dir.h"
 #include "base/log/log.h"

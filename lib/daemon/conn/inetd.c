@@ -1,10 +1,10 @@
 /* inetd.c - sets up keepalive and logging for a program whose standard input is
  * a network connection. */
-#include "daemon/inetd.h"
+#include "daemon/conn/inetd.h"
 
 #include "config/opt/common.h"
-#include "daemon/logging.h"
-#include "daemon/peer.h"
+#include "daemon/conn/peer.h"
+#include "daemon/process/logging.h"
 
 #include <poll.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 /*
  * server_conn.c - sets up an accepted connection and checks its peer's rights.
  */
-#include "daemon/server_conn.h"
+#include "daemon/conn/server_conn.h"
 
 #include "loop/core/addr.h"
 

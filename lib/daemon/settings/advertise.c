@@ -7,7 +7,7 @@
  * network interface. A loopback address is useless to other hosts, so it is
  * chosen automatically only with the embedded metadata store.
  */
-#include "daemon/advertise.h"
+#include "daemon/settings/advertise.h"
 
 #include "base/log/log.h"
 #include "loop/core/addr.h"

@@ -1,10 +1,10 @@
 /* memory_limit.c - reads the memory limit of the cgroup, in version 1 or 2. */
-#include "daemon/memory_limit.h"
+#include "daemon/process/memory_limit.h"
 
 #include "base/log/log.h"
 #include "config/opt/config.h"
 #include "connect/local.h"
-#include "daemon/detach.h"
+#include "daemon/process/detach.h"
 
 #include <limits.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* reload.c - compares a daemon's reloaded settings with those of its start. */
-#include "daemon/reload.h"
+#include "daemon/settings/reload.h"
 
 #include "base/log/log.h"
 #include "config/opt/config.h"
-#include "daemon/guards.h"
+#include "daemon/settings/guards.h"
 
 #include <string.h>
 

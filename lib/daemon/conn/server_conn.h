@@ -10,8 +10,8 @@
 #ifndef BK_SERVER_CONN_H
 #define BK_SERVER_CONN_H
 
-#include "daemon/conn_set.h"
-#include "daemon/peer.h"
+#include "daemon/conn/conn_set.h"
+#include "daemon/conn/peer.h"
 #include "loop/conn/secure.h"
 
 struct bk_server_conn {

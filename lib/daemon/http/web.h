@@ -15,7 +15,7 @@
 #ifndef BK_WEB_H
 #define BK_WEB_H
 
-#include "daemon/sockets.h"
+#include "daemon/conn/sockets.h"
 #include "format/print/metrics.h"
 
 struct bk_web;

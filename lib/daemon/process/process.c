@@ -1,10 +1,10 @@
 /*
  * process.c - daemonizes the process, writes the pid file and drops privileges.
  */
-#include "daemon/process.h"
+#include "daemon/process/process.h"
 
 #include "base/log/log.h"
-#include "daemon/logging.h"
+#include "daemon/process/logging.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* logging.c - writes a daemon's log lines to standard error or syslog. */
-#include "daemon/logging.h"
+#include "daemon/process/logging.h"
 
 #include "base/log/stderr.h"
 

@@ -7,7 +7,7 @@
 #ifndef BK_CONN_SET_H
 #define BK_CONN_SET_H
 
-#include "daemon/sockets.h"
+#include "daemon/conn/sockets.h"
 #include "env/log_ratelimit.h"
 #include "loop/conn/conn.h"
 

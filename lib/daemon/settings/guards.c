@@ -1,10 +1,10 @@
 /* guards.c - warns about security settings that have no effect. */
-#include "daemon/guards.h"
+#include "daemon/settings/guards.h"
 
 #include "base/file/shared_dir.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
-#include "daemon/advertise.h"
+#include "daemon/settings/advertise.h"
 #include "loop/core/addr.h"
 
 #include <string.h>

@@ -2,7 +2,7 @@
  * process_metrics.c - reads process metrics from getrusage() and /proc/self.
  * Metrics that cannot be read are omitted.
  */
-#include "daemon/process_metrics.h"
+#include "daemon/process/process_metrics.h"
 
 #include "base/os/proc.h"
 #include "env/env.h"

@@ -1,6 +1,6 @@
 /* clash.c - compares the addresses, directories and ids that the configuration
  * gives to each daemon. */
-#include "daemon/clash.h"
+#include "daemon/settings/clash.h"
 
 #include "base/file/path.h"
 #include "config/opt/config_table.h"
