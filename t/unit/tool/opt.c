@@ -11,7 +11,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-static bool null, numerator;
+static bool null, numerals;
 static int64_t number, numeral, size, wait_time;
 static const char *raw, *password;
 static struct bk_opt_list peers;
@@ -28,10 +28,8 @@ static struct bk_opt opts[] = {
     {0, "password-file", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &password,
 	.arg = "FILE", .help = "secret", .env = "BK_PASSWORD_FILE"},
     {'p', "peer", BK_OPT_LIST, .value = &peers, .arg = "X", .help = "who"},
-    {0, "numeral", BK_OPT_INT, .value = &numeral, .arg = "N", .help = "newer",
-	.added = 4},
-    {0, "numerator", BK_OPT_FLAG, .value = &numerator, .help = "newest",
-	.added = 5},
+    {0, "numeral", BK_OPT_INT, .value = &numeral, .arg = "N", .help = "digit"},
+    {0, "numerals", BK_OPT_FLAG, .value = &numerals, .help = "digits"},
     BK_COMMON_OPTS,
     BK_OPT_END,
 };
@@ -269,15 +267,17 @@ test_numbers(void)
 static void
 test_abbreviations(void)
 {
-	tap_case("an abbreviation keeps its meaning when options are added");
-	number = numeral = 0;
-	PARSE("--num", "2");
-	ok(number == 2 && numeral == 0, "--num is still --number");
-	PARSE("--numera=3");
-	ok(number == 2 && numeral == 3, "--numera is still --numeral");
-	PARSE("--numerat");
-	ok(numerator, "the newest option can be abbreviated too");
-	is_int(CHILD(2, "--nu", "1"), EX_USAGE, "--nu stays ambiguous");
+	tap_case("an abbreviation must fit only one option");
+	PARSE("--numb", "2");
+	is_int(number, 2, "a unique prefix selects its option");
+	is_int(CHILD(2, "--nume=3"), EX_USAGE, "a shared prefix is refused");
+	ok(strstr(output,
+	       "--nume is ambiguous; write one of --numeral, --numerals\n") !=
+		NULL,
+	    "the message lists the candidates");
+	PARSE("--numeral=3");
+	ok(numeral == 3 && !numerals,
+	    "an exact name wins, though it begins a longer name");
 }
 
 int
