@@ -1,11 +1,13 @@
 /* text.c - decodes hand-written text files and splits them into lines. */
 #include "base/text/text.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <sodium.h>
 #include <unistd.h>
 
 #define READ_BYTES 16384
+#define CHARACTER_MAX 4 /* bytes in UTF-8 */
 #define BAD_UTF16 "invalid UTF-16; save the file as UTF-8"
 
 static void
@@ -15,76 +17,71 @@ refuse(struct bk_text *t, const char *why)
 }
 
 static void
-put_byte(struct bk_text *t, uint32_t byte)
+append(struct bk_text *t, const char *bytes, size_t len)
 {
-	if (bk_buf_put_u8(&t->line, (uint8_t)byte) == -1)
+	if (bk_buf_put(&t->line, bytes, len) == -1)
 		refuse(t, "out of memory");
 }
 
 static void
-put_character(struct bk_text *t, uint32_t c)
+put_character(struct bk_text *t, const char *utf8, size_t len)
 {
-	static const uint32_t lead[] = {0, 0xc0, 0xe0, 0xf0};
-	int trailing = 0;
-
-	if (t->encoding != BK_UTF8)
-		trailing = (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
-	put_byte(t, lead[trailing] | c >> (6 * trailing));
-	while (trailing-- > 0)
-		put_byte(t, 0x80 | (c >> (6 * trailing) & 0x3f));
-	if (c == 0)
+	append(t, utf8, len);
+	if (*utf8 == '\0')
 		refuse(t, "not text: found a NUL byte; save the file as UTF-8");
 	else if (t->max != 0 && bk_buf_len(&t->line) > t->max)
 		refuse(t,
 		    "the line is too long; check that this is the right file");
 }
 
-static uint32_t
-code_unit(const struct bk_text *t, const uint8_t *p)
+/* Return whether the byte that was just read completes a UTF-16 byte order mark. */
+static bool
+ends_utf16_mark(const struct bk_text *t, uint8_t byte)
 {
-	return (t->encoding == BK_UTF16_BE ? bk_be16_get(p) :
-					     (uint32_t)(p[1] << 8 | p[0]));
+	return (t->offset == 2 && bk_buf_len(&t->line) == 1 &&
+	    *bk_buf_head(&t->line) + byte == 0xfe + 0xff);
 }
 
-/* Consume one input byte, and return whether *c has been set. For UTF-8 input,
- * *c receives each byte. For UTF-16 input, *c receives a character once all of
- * its bytes have been read. */
-static bool
-decode(struct bk_text *t, uint32_t *c)
+/* Consume one input byte, and return the number of bytes that it adds to `utf8`. UTF-8
+ * input is copied. A UTF-16 character is converted once all of its bytes have been read. */
+static size_t
+decode(struct bk_text *t, char utf8[CHARACTER_MAX])
 {
-	uint32_t low;
+	uint8_t byte = *t->input.data++;
+	char *in = (char *)t->partial, *out = utf8;
+	size_t space = CHARACTER_MAX;
 
-	*c = *t->input.data++;
 	t->input.len--;
-	if (++t->offset == 2 && bk_buf_len(&t->line) == 1 &&
-	    *bk_buf_head(&t->line) + *c == 0xfe + 0xff) {
-		t->encoding = *c == 0xfe ? BK_UTF16_LE : BK_UTF16_BE;
+	t->offset++;
+	if (ends_utf16_mark(t, byte)) {
 		bk_buf_consume(&t->line, 1);
-		return (false);
+		t->utf16 =
+		    iconv_open("UTF-8", byte == 0xfe ? "UTF-16LE" : "UTF-16BE");
+		t->is_utf16 = (intptr_t)t->utf16 != -1;
+		if (!t->is_utf16)
+			refuse(t,
+			    "this system cannot convert UTF-16; save the file as UTF-8");
+		return (0);
 	}
-	if (t->encoding == BK_UTF8)
-		return (true);
-	t->unit[t->nunit++] = (uint8_t)*c;
-	if (t->nunit % 2 != 0)
-		return (false);
-	*c = code_unit(t, t->unit);
-	if (*c >= 0xd800 && *c <= 0xdfff) {
-		if (t->nunit == 2)
-			return (false);
-		low = code_unit(t, t->unit + 2);
-		if (*c >= 0xdc00 || low < 0xdc00 || low > 0xdfff)
-			refuse(t, BAD_UTF16);
-		*c = 0x10000 + ((*c & 0x3ff) << 10) + (low & 0x3ff);
+	if (!t->is_utf16) {
+		*utf8 = (char)byte;
+		return (1);
 	}
-	t->nunit = 0;
-	return (t->why == NULL);
+	assert(t->npartial < sizeof(t->partial));
+	t->partial[t->npartial++] = byte;
+	/* EINVAL means that the character is incomplete, and leaves it in t->partial. */
+	if (iconv(t->utf16, &in, &t->npartial, &out, &space) == (size_t)-1 &&
+	    errno != EINVAL)
+		refuse(t, BAD_UTF16);
+	return (CHARACTER_MAX - space);
 }
 
 /* Append input to t->line, and return true once the line is complete. */
 static bool
 read_line(struct bk_text *t)
 {
-	uint32_t c;
+	char c[CHARACTER_MAX];
+	size_t len;
 	bool ends_crlf;
 
 	while (t->why == NULL && t->input.len > 0) {
@@ -94,18 +91,18 @@ read_line(struct bk_text *t)
 			t->start = t->offset;
 			t->number++;
 		}
-		if (!decode(t, &c))
+		if ((len = decode(t, c)) == 0)
 			continue;
-		ends_crlf = c == '\n' && t->after_cr;
-		t->after_cr = c == '\r';
+		ends_crlf = *c == '\n' && t->after_cr;
+		t->after_cr = *c == '\r';
 		if (ends_crlf)
 			t->start = t->offset;
-		else if (c == '\n' || c == '\r')
+		else if (*c == '\n' || *c == '\r')
 			return (true);
 		else
-			put_character(t, c);
+			put_character(t, c, len);
 	}
-	if (!t->more && t->nunit > 0)
+	if (!t->more && t->npartial > 0)
 		refuse(t, BAD_UTF16);
 	return (t->why == NULL && !t->more && t->in_line);
 }
@@ -117,7 +114,7 @@ bk_text_next(struct bk_text *t)
 
 	while (read_line(t)) {
 		t->in_line = false;
-		put_byte(t, 0);
+		append(t, "", 1);
 		if (t->why != NULL)
 			break;
 		line = (char *)bk_buf_head(&t->line);
@@ -151,6 +148,9 @@ void
 bk_text_fini(struct bk_text *t)
 {
 	bk_text_unload(&t->line);
+	if (t->is_utf16)
+		(void)iconv_close(t->utf16);
+	t->is_utf16 = false;
 }
 
 int

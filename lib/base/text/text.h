@@ -12,6 +12,7 @@
 
 #include "base/buf.h"
 
+#include <iconv.h>
 #include <stdio.h>
 
 #define BK_BOM "\xef\xbb\xbf"      /* The byte order mark in UTF-8. */
@@ -47,9 +48,10 @@ struct bk_text {
 	struct bk_buf line;
 	uint8_t byte; /* One-byte input buffer for bk_text_read(). */
 	size_t offset;
-	enum { BK_UTF8, BK_UTF16_LE, BK_UTF16_BE } encoding;
-	uint8_t unit[4]; /* an incomplete UTF-16 character */
-	size_t nunit;
+	bool is_utf16;
+	iconv_t utf16;      /* the converter, if is_utf16 */
+	uint8_t partial[4]; /* an incomplete UTF-16 character */
+	size_t npartial;
 	bool in_line, after_cr;
 };
 
@@ -62,7 +64,7 @@ char *bk_text_next(struct bk_text *t);
  * is false if the returned line was ended by the end of the stream instead of a
  * line ending. */
 char *bk_text_read(struct bk_text *t, FILE *stream);
-/* Wipes and frees the line buffer. */
+/* Wipe and free the line buffer, and close the converter. */
 void bk_text_fini(struct bk_text *t);
 
 /* Read all of fd into the uninitialized buffer `file`, and close fd. Returns 0,

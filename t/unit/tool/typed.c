@@ -50,6 +50,8 @@ test_lines(void)
 	    u8"1:x|2:\u010a\u20ac|");
 	reads(BYTES("\xfe\xff\xd8\x3d\xde\0\0\n"), u8"1:\U0001f600|");
 	reads(BYTES("\xfe\xff\xd8\x3d\0x"), "!");
+	reads(BYTES("\xfe\xff\xde\0\0x"), "!");
+	reads(BYTES("\xfe\xff\0x\0\n\xd8\x3d"), "1:x|!");
 	reads(BYTES("\xff\xfex\0y"), "!");
 	reads(BYTES("a\nb\0c\nd\n"), "1:a|!");
 }
