@@ -15,7 +15,6 @@
 #include "base/file/own_file.h"
 #include "base/file/shared_dir.h"
 #include "loop/core/addr.h"
-#include "loop/listen/port_owner.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -345,8 +344,8 @@ bk_listen_bind_type(const char *text, int type, int fds[BK_LISTEN_MAX],
 	}
 	r = *host == '\0' ? bind_any(&b, port) : bind_host(&b, host, port);
 	if (r == -1 && errno == EADDRINUSE) {
-		report_in_use(&b,
-		    type == SOCK_STREAM ? bk_port_owner(port) : 0);
+		report_error(&b, "address in use; 'ss -l%cnp' shows the owner",
+		    type == SOCK_STREAM ? 't' : 'u');
 		errno = EADDRINUSE;
 	} else if (r == -1 && *why == '\0') {
 		report_error(&b, "%s", strerror(errno));

@@ -98,7 +98,7 @@ test_bind_tcp(void)
 	ok(fcntl(fds[0], F_GETFD) & FD_CLOEXEC, "the socket is close-on-exec");
 	close_fds();
 
-	tap_case("binding a port in use fails and names the owner");
+	tap_case("binding a port in use fails and says how to find the owner");
 	(void)snprintf(name, sizeof(name), "%s", free_loopback_address());
 	is_int(bind_text(name), 0, "a chosen port is bound");
 	(void)snprintf(again, sizeof(again), "%s", name);
@@ -108,8 +108,8 @@ test_bind_tcp(void)
 		is_int(bind_text(again), -1, "a port in use is refused");
 		is_int(errno, EADDRINUSE, "errno is EADDRINUSE");
 		(void)snprintf(again, sizeof(again),
-		    "%s: address in use by process %ld", name, (long)getpid());
-		is_str(why, again, "the message contains the owner's pid");
+		    "%s: address in use; 'ss -ltnp' shows the owner", name);
+		is_str(why, again, "the message names the command");
 		colon = strrchr(name, ':');
 		is_int(bind_text(colon), -1,
 		    "the wildcard address is refused too");
