@@ -1,8 +1,8 @@
 /*
  * session_impl.h - the private state of a session and its topics.
  *
- * Each file calls only those that are listed before it here, except that start.c
- * and request.c call each other. assignment.c and session.c may call them all.
+ * Each file calls only those that are listed before it here. assignment.c and
+ * session.c may call them all.
  */
 #ifndef SUB_SESSION_IMPL_H
 #define SUB_SESSION_IMPL_H
@@ -141,6 +141,8 @@ struct session {
 	bool listing, matching;
 	/* number of topics awaiting a hub's first response */
 	size_t nbeginning;
+	/* Called when `nbeginning` falls below PENDING_MAX. */
+	void (*below_limit)(struct session *s);
 	struct topics again; /* the topics that --wait is waiting for */
 	struct bk_timer *retry_timer;
 	/* When `retry_timer` fires, in monotonic ns, or BK_FOREVER. */
@@ -277,10 +279,26 @@ void close_on_timeout(void *arg);
 /* The subscriber's callback closed(). */
 void close_on_response(struct bk_sub_topic *base, enum bk_status status);
 
+/* pending.c tracks the topics that are not subscribed to yet. */
+
+/* Count a topic whose first request is about to be sent. */
+void pending_add(struct topic *t);
+/* Record that a topic's first request has got its response or has failed, so that
+ * further topics can start. */
+void pending_responded(struct topic *t);
+/* Schedule a retry for a subscription that is in use or does not exist.
+ * `refusal` is the hub's response, or NULL. Return false if --wait was not given
+ * or has expired. */
+bool pending_retry_later(struct topic *t, enum bk_status status,
+    const struct bk_hub_response *refusal);
+/* Make the scheduled retries due at once. The hub client calls this when a
+ * subscription may have become available. */
+void pending_retry_now(void *arg);
+
 /* request.c subscribes to, queries or unsubscribes from one topic. */
 
 /* Send the topic's first request to a hub. This module then calls
- * start_responded() when the first response arrives, and topic_end() when it has
+ * pending_responded() when the first response arrives, and topic_end() when it has
  * finished with the topic. */
 void request_begin(struct topic *t);
 /* The subscriber's callbacks attached() and ended(). */
@@ -296,20 +314,11 @@ void request_ended(struct bk_sub_topic *base, enum bk_status status,
  * found. Stop while PENDING_MAX topics await a response. */
 void start_topics(void *arg);
 void start_matched(void *arg);
-/* Record that a topic's first request has got its response or has failed, so that
- * further topics can start. */
-void start_responded(struct topic *t);
+/* Call both of these functions. */
+void start_more(struct session *s);
 /* Return true if every known topic has been subscribed to. */
 bool start_is_complete(const struct session *s);
 
-/* Schedule a retry for a subscription that is in use or does not exist.
- * `refusal` is the hub's response, or NULL. Return false if --wait was not given
- * or has expired. */
-bool start_again_later(struct topic *t, enum bk_status status,
-    const struct bk_hub_response *refusal);
-/* Make the scheduled retries due at once. The hub client calls this when a
- * subscription may have become available. */
-void start_again_now(void *arg);
 /* Retry the subscriptions that --wait is waiting for. This is the callback of the
  * timer session.retry_timer. */
 void start_again(void *arg);

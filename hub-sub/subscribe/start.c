@@ -4,22 +4,13 @@
  */
 #include "hub-sub/subscribe/session_impl.h"
 
-#include "client/hub/hub_consumer.h"
 #include "hub-sub/conf/patterns.h"
 #include "hub-sub/conf/topic_list.h"
 
-#include <assert.h>
-
-/* The retry interval of --wait, for hubs that do not notify a waiting client
- * when a subscription becomes free. */
-#define RETRY_INTERVAL (250 * BK_MS)
-
 static void
-start_topic(struct session *s, struct topic *t)
+start_topic(struct topic *t)
 {
-	assert(!t->beginning);
-	t->beginning = true;
-	s->nbeginning++;
+	pending_add(t);
 	request_begin(t);
 }
 
@@ -44,7 +35,7 @@ start_topics(void *arg)
 		if ((t = bk_subscriber_add(s->topics, name)) == NULL)
 			break;
 		s->ntopics++;
-		start_topic(s, t);
+		start_topic(t);
 	}
 	s->listing = false;
 	if (got == LIST_TOPIC || got == LIST_WAIT)
@@ -71,24 +62,16 @@ start_matched(void *arg)
 		t->is_skipped =
 		    options_is_dead_letter_topic(s->o, topic_name(t));
 		s->ntopics++;
-		start_topic(s, t);
+		start_topic(t);
 	}
 	s->matching = false;
 }
 
 void
-start_responded(struct topic *t)
+start_more(struct session *s)
 {
-	struct session *s = t->session;
-
-	if (!t->beginning)
-		return;
-	assert(s->nbeginning > 0);
-	t->beginning = false;
-	if (s->nbeginning-- == PENDING_MAX) {
-		start_topics(s);
-		start_matched(s);
-	}
+	start_topics(s);
+	start_matched(s);
 }
 
 bool
@@ -96,39 +79,6 @@ start_is_complete(const struct session *s)
 {
 	return (s->listed && s->nbeginning == 0 && TAILQ_EMPTY(&s->again) &&
 	    bk_subscriber_is_current(s->topics));
-}
-
-static void
-retry_by(struct session *s, int64_t due)
-{
-	if (due >= s->retry_due)
-		return;
-	s->retry_due = due;
-	bk_timer_set(s->retry_timer, due - bk_clock_now());
-}
-
-void
-start_again_now(void *arg)
-{
-	retry_by(arg, bk_clock_now());
-}
-
-bool
-start_again_later(struct topic *t, enum bk_status status,
-    const struct bk_hub_response *refusal)
-{
-	struct session *s = t->session;
-
-	if (!s->o->wait || (!s->ending && bk_clock_now() >= s->wait_deadline))
-		return (false);
-	hint_waiting(t->session, topic_name(t), status);
-	retry_by(s,
-	    bk_hub_will_notify(t->base.sub, refusal) ?
-		s->wait_deadline :
-		bk_clock_now() + RETRY_INTERVAL);
-	bk_sub_topic_detach(&t->base);
-	TAILQ_INSERT_TAIL(&s->again, t, waits);
-	return (true);
 }
 
 void
@@ -143,6 +93,6 @@ start_again(void *arg)
 	TAILQ_CONCAT(&again, &s->again, waits);
 	while (!s->ending && (t = TAILQ_FIRST(&again)) != NULL) {
 		TAILQ_REMOVE(&again, t, waits);
-		start_topic(s, t);
+		start_topic(t);
 	}
 }
