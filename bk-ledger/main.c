@@ -52,7 +52,7 @@ static const struct command commands[] = {
     {"bookies", "list all bookies, or show and administer one",
 	command_bookies},
     {"bookie", NULL, command_bookie},
-    {"cluster", "show, create, configure, upgrade or destroy the cluster",
+    {"cluster", "show, create, configure or destroy the cluster",
 	command_cluster},
     {"backup", "copy all logs and topics to a directory, and back",
 	command_backup},

@@ -54,9 +54,6 @@ void health_note(struct health *h, enum health_check check, const char *fmt,
 /* Add "key": value to the results of `check` in the JSON output. */
 void health_number(struct health *h, enum health_check check, const char *key,
     int64_t value);
-/* Do the same for a string. */
-void health_word(struct health *h, enum health_check check, const char *key,
-    const char *value);
 /* Format a number of bytes in the style of the report, and return `text`. */
 const char *health_size(const struct health *h, int64_t bytes, char text[32]);
 

@@ -23,7 +23,6 @@
 
 struct reservation {
 	const struct options *o;
-	bool is_lagged;
 	char self[BK_LOCK_OWNER_SIZE]; /* The value for BK_WRITER_KEY. */
 };
 
@@ -74,8 +73,8 @@ add_writer_mark(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	if (bk_ledger_meta_set_custom(m, BK_WRITER_KEY, c->self,
 		strlen(c->self)) == 0 &&
 	    (!c->o->feed.input.framing.line_time ||
-		bk_ledger_mark_line_times(m, 0) == 0) &&
-	    (!c->is_lagged || bk_ledger_declare_lag(m, BK_LAG_MAX) == 0) &&
+		(bk_ledger_mark_line_times(m, 0) == 0 &&
+		    bk_ledger_declare_lag(m, BK_LAG_MAX) == 0)) &&
 	    (c->o->params.keyring == NULL ||
 		bk_ledger_meta_set_custom(m, BK_ENCRYPT_MARK,
 		    BK_ENCRYPT_MARK_VALUE, strlen(BK_ENCRYPT_MARK_VALUE)) == 0))
@@ -124,10 +123,10 @@ check_ledger(struct bk_client *c, struct bk_reader *r, const char **why)
 }
 
 enum bk_status
-reserve_ledger(struct bk_runtime *s, const struct options *o, bool is_lagged,
+reserve_ledger(struct bk_runtime *s, const struct options *o,
     struct bk_ledger_meta *m, int32_t *version)
 {
-	struct reservation c = {.o = o, .is_lagged = is_lagged};
+	struct reservation c = {.o = o};
 	const char *why = NULL;
 	enum bk_status status;
 	struct bk_reader *r;

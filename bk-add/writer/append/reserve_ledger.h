@@ -7,8 +7,8 @@
 
 /* Record this process as the only writer of a ledger, which must be open, empty
  * and unowned. This blocks, and logs errors. The caller frees `m` in any
- * case. With `is_lagged`, the ledger accepts times in any order. */
+ * case. With --line-time, the ledger accepts times in any order. */
 enum bk_status reserve_ledger(struct bk_runtime *s, const struct options *o,
-    bool is_lagged, struct bk_ledger_meta *m, int32_t *version);
+    struct bk_ledger_meta *m, int32_t *version);
 
 #endif

@@ -6,7 +6,7 @@
 #include <string.h>
 
 static const struct bk_opt_type types[] = {
-    {"ACTION", 0, 0, "init|upgrade|protect|restored|moved|destroy|dismiss|set"},
+    {"ACTION", 0, 0, "init|protect|restored|moved|destroy|dismiss|set"},
     {"BOOKIE", 0, BK_COMPLETE_BOOKIES, NULL},
     {"DIR", BK_TYPE_PATH, BK_COMPLETE_FOLDERS, NULL},
     {"FILE", BK_TYPE_PATH, BK_COMPLETE_FILES, NULL},

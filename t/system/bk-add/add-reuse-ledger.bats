@@ -105,21 +105,6 @@ is_shipped() {
 	[ "$(next_id --seal new)" = 0 ]
 }
 
-@test "without lagged ledgers, --line-time continues after a small step back, but not after a large one" {
-	forbid-lag
-	export TZ=UTC
-	for time in 10:00:05 10:00:04 11:00:00; do
-		ship "2020-01-01T${time}Z text" --line-time
-	done
-	has_ledgers 1
-	ship '2020-01-01T09:00:00Z text' --line-time
-	has_ledgers 2
-	[ "$(bk-read --since 2020-01-01T10:00:00Z --until 2020-01-01T10:30:00Z log)" = "$(head -2 app.log)" ]
-	ship undated
-	has_ledgers 3
-	is_shipped
-}
-
 @test "another digest or quorum starts a ledger, and a wrong password is refused" {
 	start_bookie b2
 	[ "$(next_id)" = 0 ]

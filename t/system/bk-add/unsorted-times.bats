@@ -6,9 +6,6 @@
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
-# shellcheck disable=SC2034 # Release 0.4.0 is the last one without lagged ledgers.
-release=0d090dca
-load ../../lib/shell/releases
 
 setup() {
 	enter_own_folder
@@ -182,21 +179,10 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 	[ "$(stored --since @$base log)" = '5 4' ]
 }
 
-# bats test_tags=release
-@test "release 0.4.0 refuses a lagged log, and scans its ledgers by id" {
-	build_release
-	dated 100 10 60 20 70 | bk-add --line-time log
-	run -78 "$old/bk-read" log
-	run -78 "$old/bk-add" -m more log
-	"$old/bk-read" --until @$((base + 50)) "$(ledgers | tail -n 1)" | cmp - <(dated 10 20)
-}
-
-# bats test_tags=release
-@test "release 0.4.0 selects exactly from encrypted batches with several times" {
-	build_release
+@test "a period is selected exactly from encrypted batches with several times" {
 	bk-ledger keygen key
 	dated {1..500}.25 | bk-add --line-time --seal key log
-	"$old/bk-read" --seal key --since @$((base + 3)) --until @$((base + 9)) -n 2 log |
+	bk-read --seal key --since @$((base + 3)) --until @$((base + 9)) -n 2 log |
 	    cmp - <(dated 7.25 8.25)
 }
 

@@ -269,7 +269,7 @@ bk_named_log_choose_lag(const struct bk_named_log_writer *w)
 	const struct bk_ledger_meta *m = &w->previous;
 	struct bk_ledger_times t;
 
-	if (!bk_named_log_allows_lag(w))
+	if (!w->params.allows_lag)
 		return (0);
 	if (w->needed_lag_ms > 0)
 		return (MAX(LAG_FACTOR * w->needed_lag_ms, LAG_MIN_MS));
