@@ -1,5 +1,5 @@
 /*
- * packed_entry.h - the packed form (version 3) of a log entry; see bk-disk(5).
+ * packed_entry.h - the packed form (versions 3 and 4) of a log entry; see bk-disk(5).
  *
  * The fields around the bodies of consecutive messages are small, but they
  * would double the size of a compressed entry and the time to compress it. A

@@ -35,17 +35,7 @@ bk_hub_list_delayed(struct bk_hub *h, struct bk_bytes topic,
 	return (status == BK_EOUTCOME ? BK_EUNREACHABLE : status);
 }
 
-static bool
-count_one(void *arg, const struct bk_hub_delayed *d)
-{
-	uint64_t *n = arg;
-
-	(void)d;
-	++*n;
-	return (true);
-}
-
-/* The empty page at the end of the list has the count, except in release 0.4.0. */
+/* The empty page at the end of the list has the count. */
 enum bk_status
 bk_hub_count_delayed(struct bk_hub *h, struct bk_bytes topic, uint64_t *n)
 {
@@ -57,8 +47,6 @@ bk_hub_count_delayed(struct bk_hub *h, struct bk_bytes topic, uint64_t *n)
 
 	*n = reply.finished;
 	bk_buf_fini(&reply.result);
-	if (status == BK_OK && *n == 0)
-		status = bk_hub_list_delayed(h, topic, count_one, n);
 	return (status);
 }
 

@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: all confirmed changes survive a crash
 # expect: the pattern exists
-/^\t(void)shard_put(s, r);/d
+/^\t\t(void)shard_put(s,$/,/);$/s/(void)shard_put(/(void)(/

@@ -1,19 +1,15 @@
 /*
  * hub_new_owner.c - tests what the hub client concludes from a hub's responses about
- * acknowledgements and windows, and that it does not apply this to the next connection.
+ * acknowledgements, and that it does not apply this to the next connection.
  */
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_impl.h"
 #include "t/lib/fixtures/fakehub_client.h"
 
 #define WINDOW 7
-#define READ_ONLY "too few writable bookies; run 'bk-ledger status'"
 
 static struct bk_hub_sub *quiet, *busy;
 static bool drops_flush, holds_subscribes;
-/* The texts with which the hub refuses the next SUBSCRIBE requests. An empty one closes
- * the connection instead. */
-static const char *const *refusals;
 
 static void
 on_ready(void *arg, enum bk_status status, const struct bk_hub_response *r)
@@ -40,23 +36,10 @@ on_ended(void *arg, enum bk_status status)
 }
 
 static bool
-serve_subscribe(struct fake_conn *g, const struct bk_hub_request *q)
-{
-	if (refusals == NULL || *refusals == NULL)
-		return (holds_subscribes);
-	if (**refusals == '\0')
-		bk_conn_finish(g->conn);
-	else
-		respond_code(g, q, BK_HUB_DOWN, *refusals);
-	refusals++;
-	return (true);
-}
-
-static bool
-serve_level_2(struct fake_conn *g, const struct bk_hub_request *q)
+serve_consumer(struct fake_conn *g, const struct bk_hub_request *q)
 {
 	if (q->type == BK_HUB_REQ_SUBSCRIBE)
-		return (serve_subscribe(g, q));
+		return (holds_subscribes);
 	if (q->type != BK_HUB_REQ_FLUSH)
 		return (q->type != BK_HUB_REQ_OWNERS);
 	if (drops_flush)
@@ -93,25 +76,10 @@ subscribe(const char *name)
 
 	if (s == NULL)
 		err(1, "subscription");
-	bk_hub_allow_stored_window(s);
 	fake_topic(text("t"))->last = WINDOW;
 	if (!until(has_messages, s))
 		errx(1, "the messages have not arrived");
 	return (s);
-}
-
-static void
-test_window(const char *name, const char *second_refusal, uint32_t window)
-{
-	const char *const texts[] = {READ_ONLY, second_refusal, NULL};
-
-	tap_case("%s", name);
-	begin(false, &(struct bk_hub_config){0});
-	refusals = texts;
-	bk_hub_sub_free(subscribe("s"));
-	refusals = NULL;
-	is_int(topics[0].subs[0].window, window, "the hub has that window");
-	end();
 }
 
 static bool
@@ -173,14 +141,8 @@ test_acknowledgements(void)
 int
 main(void)
 {
-	features = BK_HUB_LEVEL_2;
-	intercept = serve_level_2;
-	test_window("a read-only hub gets no window", NULL, 0);
-	test_window("the window returns if that has not helped", READ_ONLY,
-	    WINDOW);
-	test_window("the window returns after another refusal", "no owner",
-	    WINDOW);
-	test_window("the window returns after a reconnect", "", WINDOW);
+	features = BK_HUB_FEATURES;
+	intercept = serve_consumer;
 	test_acknowledgements();
 	return (tap_done());
 }

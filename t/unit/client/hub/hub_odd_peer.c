@@ -42,7 +42,7 @@ static int
 on_holding(void *arg, struct bk_buf *list)
 {
 	(void)arg;
-	return (bk_hub_outcome_put(list, BK_HUB_LEVEL_2,
+	return (bk_hub_outcome_put(list,
 	    &(struct bk_hub_outcome){.id = 2, .kind = BK_OUTCOME_HELD}));
 }
 
@@ -61,11 +61,11 @@ has_reports(const void *arg)
 
 /* Count the reports, and answer a batch of messages with only the first id. */
 static bool
-serve_level_1(struct fake_conn *g, const struct bk_hub_request *q)
+serve_consumer(struct fake_conn *g, const struct bk_hub_request *q)
 {
 	static const uint8_t id[8] = {[7] = 1};
 
-	reports += q->type == BK_HUB_REQ_V1_OUTCOMES;
+	reports += q->type == BK_HUB_REQ_OUTCOMES;
 	if (q->type == BK_HUB_REQ_PUBLISH)
 		respond(g,
 		    &(struct bk_hub_response){.txn_id = q->txn_id,
@@ -132,19 +132,15 @@ test_deliveries(void)
 }
 
 static void
-test_level_1(void)
+test_odd_responses(void)
 {
-	struct bk_hub_outcome o = {.id = 1, .kind = BK_OUTCOME_STARTED};
+	struct bk_hub_outcome o = {.id = 1, .kind = BK_OUTCOME_DONE};
 
-	features = BK_HUB_LEVEL_1;
-	intercept = serve_level_1;
-	subscribe("a hub of level 1 learns only how a worker's jobs end",
-	    BK_ROLE_WORKER);
-	is_int(bk_hub_report(sub, &o), 0, "the start of a try is accepted");
-	ok(hub->consumer.reporting == NULL, "it is not sent");
-	o.kind = BK_OUTCOME_DONE;
+	features = BK_HUB_FEATURES;
+	intercept = serve_consumer;
+	subscribe("a worker reports its jobs", BK_ROLE_WORKER);
 	is_int(bk_hub_report(sub, &o), 0, "an acknowledgement is accepted");
-	ok(until(has_reports, NULL), "it is sent in the old format");
+	ok(until(has_reports, NULL), "it is sent");
 
 	tap_case("the move of an unknown shard confirms no acknowledgement");
 	bk_hub_shard_moved(sub->route->link,
@@ -202,8 +198,7 @@ next_is(struct bk_cursor *c, uint64_t id, enum bk_hub_outcome_kind kind)
 {
 	struct bk_hub_outcome o;
 
-	return (bk_hub_outcome_next(c, BK_HUB_LEVEL_2, &o) && o.id == id &&
-	    o.kind == kind);
+	return (bk_hub_outcome_next(c, &o) && o.id == id && o.kind == kind);
 }
 
 static void
@@ -213,8 +208,8 @@ test_unsent_outcomes(void)
 	struct bk_buf list = {0};
 	struct bk_cursor c;
 
-	features = BK_HUB_LEVEL_2;
-	intercept = serve_level_1;
+	features = BK_HUB_FEATURES;
+	intercept = serve_consumer;
 	subscribe("a worker that subscribes again includes its unsent outcomes",
 	    BK_ROLE_WORKER);
 	is_int(bk_hub_report(sub, &done), 0, "an acknowledgement is accepted");
@@ -233,7 +228,7 @@ main(void)
 {
 	test_deliveries();
 	test_message_without_id();
-	test_level_1();
+	test_odd_responses();
 	test_unsent_outcomes();
 	return (tap_done());
 }

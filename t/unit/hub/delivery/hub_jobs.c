@@ -61,7 +61,7 @@ chance(const struct run *r, uint64_t n)
 static void
 put_outcome(struct bk_buf *list, struct bk_hub_outcome o)
 {
-	if (bk_hub_outcome_put(list, BK_HUB_LEVEL_2, &o) == -1)
+	if (bk_hub_outcome_put(list, &o) == -1)
 		abort();
 }
 

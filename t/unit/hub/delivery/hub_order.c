@@ -71,7 +71,7 @@ join(struct client *c, struct bk_hub_prefs prefs, uint64_t held)
 	struct bk_buf list = {0};
 	int code;
 
-	if (held != 0 && bk_hub_outcome_put(&list, BK_HUB_LEVEL_2, &o) == 0)
+	if (held != 0 && bk_hub_outcome_put(&list, &o) == 0)
 		r.outcomes = bk_buf_content(&list);
 	r.producer = c == a ? 1 : 2;
 	r.sub_flags = BK_SUB_EXTENDED | BK_SUB_RESUME;
@@ -95,7 +95,7 @@ report(struct client *c, struct bk_hub_outcome o)
 	struct bk_hub_request r = make_request(BK_HUB_REQ_OUTCOMES, "t", "s");
 	struct bk_buf list = {0};
 
-	if (bk_hub_outcome_put(&list, BK_HUB_LEVEL_2, &o) == -1)
+	if (bk_hub_outcome_put(&list, &o) == -1)
 		abort();
 	r.producer = c == a ? 1 : 2;
 	r.outcomes = bk_buf_content(&list);
@@ -243,16 +243,7 @@ test_changes(void)
 {
 	struct bk_hub_prefs returning = LIMIT(3);
 
-	begin(
-	    "a worker cannot change the limit, and an older hub prevents limits and pauses");
-	hub.hub.has_hub_below_level_4 = true;
-	is_int(join(a, LIMIT(1), 0), BK_HUB_MALFORMED,
-	    "an older hub prevents a limit");
-	is_int(match("*", 0, LIMIT(1)), BK_HUB_MALFORMED,
-	    "an older hub prevents a pattern's limit");
-	is_int(pause_for(1000), BK_HUB_MALFORMED,
-	    "an older hub prevents a pause");
-	hub.hub.has_hub_below_level_4 = false;
+	begin("a worker cannot change the limit");
 	is_int(join(a, LIMIT(1), 0), BK_HUB_OK, "the first limit is accepted");
 	is_int(join(b, LIMIT(3), 0), BK_HUB_BUSY, "another limit is refused");
 	is_int(match("*", BK_MATCH_WATCH, LIMIT(3)), BK_HUB_BUSY,

@@ -191,7 +191,7 @@ test_malformed(void)
 		entry = log_cached(w.hub.shard->log,
 		    (struct bk_shard_position){1, i});
 		if (entry != NULL && entry->payload.len > 10000 &&
-		    entry->payload.data[0] == ENTRY_VERSION_PACKED)
+		    entry->payload.data[0] == ENTRY_VERSION_NEWEST)
 			((uint8_t *)(uintptr_t)
 				entry->payload.data)[ENTRY_HEAD] = 0x7f;
 	}

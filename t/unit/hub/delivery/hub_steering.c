@@ -174,7 +174,7 @@ conclude(struct run *r, struct consumer *k, uint64_t id, bool fails)
 		send_consume(k->c, "t", names[PLAIN], id);
 		return;
 	}
-	if (bk_hub_outcome_put(&list, BK_HUB_LEVEL_2, &o) == -1)
+	if (bk_hub_outcome_put(&list, &o) == -1)
 		abort();
 	q.producer = k->id;
 	q.outcomes = bk_buf_content(&list);

@@ -58,7 +58,7 @@ pattern(void)
 
 	bk_buf_init(&b);
 	entry_head(head, 1, 2);
-	entry_set_version_2(head);
+	head[0] = ENTRY_VERSION_PATTERNS;
 	if (bk_buf_put(&b, head, sizeof(head)) == -1)
 		errx(1, "cannot encode an entry header");
 	format_put("pattern of a shard",

@@ -147,10 +147,8 @@ fill(struct bk_buf *plain, struct bk_buf *packed)
 	size_t count = 0;
 
 	entry_head(head, 1, any_number());
-	if (other.type == REC_PATTERN)
-		entry_set_version_2(head);
 	(void)bk_buf_put(plain, head, sizeof(head));
-	head[0] = ENTRY_VERSION_PACKED;
+	head[0] = below(2) == 0 ? ENTRY_VERSION_PACKED : ENTRY_VERSION_NEWEST;
 	(void)bk_buf_put(packed, head, sizeof(head));
 	padding = 0;
 	for (uint64_t n = 1 + below(4); n > 0; n--) {

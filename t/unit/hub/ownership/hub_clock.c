@@ -269,7 +269,7 @@ fail_job(struct client *worker, uint64_t id, uint32_t delay_ms)
 	struct bk_hub_request r = make_request(BK_HUB_REQ_OUTCOMES, "t", "s");
 	struct bk_buf list = {0};
 
-	if (bk_hub_outcome_put(&list, BK_HUB_LEVEL_2,
+	if (bk_hub_outcome_put(&list,
 		&(struct bk_hub_outcome){.id = id,
 		    .kind = BK_OUTCOME_FAILED,
 		    .tries = 1,

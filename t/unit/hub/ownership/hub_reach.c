@@ -164,7 +164,7 @@ begin_ping(uint64_t seed, struct ping *p, const struct bk_hub_info *info)
 static void
 check_running_hub(uint64_t seed)
 {
-	const struct bk_hub_info info = {.id = HUB_ID, .answers_pings = true};
+	const struct bk_hub_info info = {.id = HUB_ID};
 	struct ping_responder responder = {.id = HUB_ID};
 	struct ping ping;
 
@@ -199,10 +199,10 @@ check_running_hub(uint64_t seed)
 }
 
 static void
-check_silent_hub(bool answers_pings, const char *path)
+check_silent_hub(void)
 {
-	const struct bk_hub_info info = {.id = HUB_ID,
-	    .answers_pings = answers_pings};
+	const char *path = "/ledgers-bk/ping-" HUB_ID;
+	const struct bk_hub_info info = {.id = HUB_ID};
 	struct ping ping;
 
 	begin_ping(1, &ping, &info);
@@ -247,9 +247,6 @@ main(void)
 	for (uint64_t seed = 1; seed <= SEEDS; seed++)
 		check_running_hub(seed);
 	tap_case("a silent hub misses its ping");
-	check_silent_hub(true, "/ledgers-bk/ping-" HUB_ID);
-	tap_case(
-	    "a hub of an earlier release is pinged with a request that it knows");
-	check_silent_hub(false, "/ledgers-bk/reclaim-" HUB_ID);
+	check_silent_hub();
 	return (tap_done());
 }

@@ -88,7 +88,7 @@ send_example(struct client *c, struct bk_hub_request r, enum bk_hub_mode mode)
 	r.mode = mode;
 	r.producer += PRODUCER;
 	if (r.type == BK_HUB_REQ_OUTCOMES) {
-		result = bk_hub_outcome_put(&part, BK_HUB_LEVEL_2, &tried);
+		result = bk_hub_outcome_put(&part, &tried);
 		r.outcomes = bk_buf_content(&part);
 	} else if (r.type == BK_HUB_REQ_MATCH) {
 		result = bk_hub_match_request_put(&pattern, &part);

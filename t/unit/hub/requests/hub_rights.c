@@ -39,11 +39,10 @@ static const char *const names[BK_HUB_NTYPES] = {TYPE(PUBLISH), TYPE(SUBSCRIBE),
     TYPE(CONSUME), TYPE(UNSUBSCRIBE), TYPE(CLOSE), TYPE(START_DELIVERY),
     TYPE(STOP_DELIVERY), TYPE(OWNERS), TYPE(CHECK), TYPE(DELAYED), TYPE(CANCEL),
     TYPE(RESUME), TYPE(CREDIT), TYPE(HEARTBEAT), TYPE(MATCH), TYPE(OUTCOMES),
-    TYPE(FLUSH), TYPE(V1_OUTCOMES), TYPE(V1_GET_TRIES), TYPE(V1_SET_TRIES),
-    TYPE(TOPIC), TYPE(TOPICS), TYPE(SUBSCRIPTIONS), TYPE(SET_RETENTION),
-    TYPE(DELETE), TYPE(REGIONS), TYPE(OLDEST), TYPE(BACKLOGS), TYPE(JOBS),
-    TYPE(STEER), TYPE(REQUEUE), TYPE(PAUSE), TYPE(PAUSED), TYPE(LOST),
-    TYPE(FOLLOW), TYPE(INTEREST), TYPE(CONFIRM)};
+    TYPE(FLUSH), TYPE(TOPIC), TYPE(TOPICS), TYPE(SUBSCRIPTIONS),
+    TYPE(SET_RETENTION), TYPE(DELETE), TYPE(REGIONS), TYPE(OLDEST),
+    TYPE(BACKLOGS), TYPE(JOBS), TYPE(STEER), TYPE(REQUEUE), TYPE(PAUSE),
+    TYPE(PAUSED), TYPE(LOST), TYPE(FOLLOW), TYPE(INTEREST), TYPE(CONFIRM)};
 
 static struct bookie_process hub;
 static int owner; /* a connection with all rights */
@@ -67,9 +66,7 @@ put_parameter(const struct bk_hub_request *r, struct bk_buf *out)
 	case BK_HUB_REQ_RESUME:
 		return (bk_hub_resume_put(out, r->topic, 0));
 	case BK_HUB_REQ_OUTCOMES:
-		return (bk_hub_outcome_put(out, BK_HUB_LEVEL_2, &done));
-	case BK_HUB_REQ_V1_OUTCOMES:
-		return (bk_hub_outcome_put(out, BK_HUB_LEVEL_1, &done));
+		return (bk_hub_outcome_put(out, &done));
 	case BK_HUB_REQ_JOBS:
 	case BK_HUB_REQ_STEER:
 	case BK_HUB_REQ_REQUEUE:
@@ -122,13 +119,10 @@ put_request(enum bk_hub_type type, const char *topic, struct bk_buf *out)
 		r.resume = bk_buf_content(&parameter);
 	else if (type == BK_HUB_REQ_MATCH)
 		r.match = bk_buf_content(&parameter);
-	else if (type == BK_HUB_REQ_OUTCOMES || type == BK_HUB_REQ_V1_OUTCOMES)
+	else if (type == BK_HUB_REQ_OUTCOMES)
 		r.outcomes = bk_buf_content(&parameter);
 	else if (bk_buf_len(&parameter) > 0)
 		r.relay = bk_buf_content(&parameter);
-	r.try_id =
-	    type == BK_HUB_REQ_V1_GET_TRIES || type == BK_HUB_REQ_V1_SET_TRIES;
-	r.tries = type == BK_HUB_REQ_V1_SET_TRIES ? 3 : 0;
 	r.keep.count = type == BK_HUB_REQ_SET_RETENTION ? 5 : 0;
 	r.credit_bytes = type == BK_HUB_REQ_CREDIT ? 4096 : 0;
 	r.credit_messages = 8;
@@ -190,7 +184,7 @@ call(enum bk_hub_type type, const char *topic)
 	return (receive(owner));
 }
 
-/* Create a topic with a subscription and one message, which has been tried once. */
+/* Create a topic with a subscription and one message. */
 static void
 prepare(const char *topic)
 {
@@ -198,15 +192,11 @@ prepare(const char *topic)
 	    .txn_id = REQUEST_TXN,
 	    .topic = bk_text_bytes(topic),
 	    .subscriber = bk_text_bytes("s"),
-	    .sub_flags = BK_SUB_QUIET,
-	    .try_id = 1,
-	    .tries = 1};
+	    .sub_flags = BK_SUB_QUIET};
 	struct bk_buf frames = {0};
 
 	must(bk_hub_request_encode(&r, &frames));
 	put_request(BK_HUB_REQ_PUBLISH, topic, &frames);
-	r.type = BK_HUB_REQ_V1_SET_TRIES;
-	must(bk_hub_request_encode(&r, &frames));
 	send_frames(owner, &frames);
 	for (int i = 0; i < 2; i++)
 		if (receive(owner).code != BK_HUB_OK)
@@ -220,8 +210,6 @@ put_state(const char *topic, struct bk_buf *out)
 	struct bk_hub_response r = call(BK_HUB_REQ_TOPIC, topic);
 
 	must(bk_buf_put(out, r.result.data, r.result.len));
-	must(
-	    bk_buf_put_varint(out, call(BK_HUB_REQ_V1_GET_TRIES, topic).tries));
 }
 
 /* Send a request, and append the code of its response. A FLUSH follows the request,
