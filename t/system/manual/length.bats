@@ -25,7 +25,7 @@ at_most() {
 	for page in "$top"/man/*.8; do
 		at_most 3200 "${page##*/}"
 	done
-	at_most 6000 bk-upgrade.7
+	at_most 900 bk-upgrade.7
 	at_most 62000 '(?!bk-(internals|wire|disk|upgrade)\.).*\.[1578]'
 	at_most 115000 '.*'
 }
