@@ -78,7 +78,7 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 20
+	has_displays bk-tour.7 19
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
 	bk-ledger cluster init
@@ -113,8 +113,6 @@ is_written() {
 	display bk-tour.7 'Losing a machine' 2 >printed
 	output_matches_page
 	start repair bk-ledger replicate --follow
-	part 'Giving old data more copies' >printed
-	output_matches_page
 
 	start hub hub-relay --listen 127.0.0.1:0
 	part Topics >printed
