@@ -10,8 +10,6 @@
 #include "bk-add/command/given.h"
 #include "bk-add/writer/conf/options.h"
 
-enum listen_framing { FRAMING_AUTO, FRAMING_LINES, FRAMING_OCTETS };
-
 /* Parse the options of `p` and of the writer into `given`, and clear *o. Return the
  * operands, which end with NULL. From here on, a service records a failure (service.h). */
 char **command_read(const struct bk_program *p, struct options *o, int argc,
@@ -22,14 +20,16 @@ void command_configure(struct options *o, const char *name, const char *file,
     char **files);
 void options_fini(struct options *o);
 
+/* bk-add uses these steps instead, because it is no shipper and may write to one ledger. */
+
+/* Like command_read(), but a service does not record its failure. */
+char **command_parse(const struct bk_program *p, struct options *o, int argc,
+    char **argv);
+/* These are the two halves of command_configure(). `name` may be a ledger id. */
+void command_set_target(struct options *o, const char *name, const char *file);
+void command_finish(struct options *o, char **files);
+
 /* Return whether the option is on the command line. */
 bool command_has_option(const char *name);
-/* Return the value of --framing. */
-enum listen_framing command_framing(void);
-/* Refuse the forms of patterns that other programs accept, and that would silently
- * match nothing. `what` names the pattern in the message. */
-void command_check_pattern(const char *what, const char *pattern);
-/* Return the checked pattern of an option that may be given once, or NULL. */
-const char *command_pattern(const char *option, const struct bk_opt_list *list);
 
 #endif

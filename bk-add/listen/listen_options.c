@@ -5,8 +5,6 @@
 
 #include <sys/socket.h>
 
-#define DEFAULT_CONNECTIONS 10000
-
 bool
 listen_address_parse(const char *text, struct listen_address *a)
 {
@@ -38,29 +36,34 @@ listen_address_parse(const char *text, struct listen_address *a)
 	return (false);
 }
 
+static enum listen_framing
+parse_framing(const char *name)
+{
+	if (strcmp(name, "auto") == 0)
+		return (FRAMING_AUTO);
+	if (strcmp(name, "lines") == 0)
+		return (FRAMING_LINES);
+	if (strcmp(name, "octets") != 0)
+		bk_opt_invalid("framing", name, "is not auto, lines or octets");
+	return (FRAMING_OCTETS);
+}
+
 void
-listen_options_check(struct listen_options *l)
+listen_options_check(struct listen_options *l, const char *framing)
 {
 	struct listen_address address;
 
-	*l = (struct listen_options){.addresses = given.addresses,
-	    .framing = command_framing(),
-	    .max_connections = given.max_connections != 0 ?
-		given.max_connections :
-		DEFAULT_CONNECTIONS,
-	    .with_sender = given.with_sender,
-	    .has_delimiter =
-		command_has_option("delimiter") || command_has_option("null")};
+	l->framing = parse_framing(framing);
+	l->has_delimiter =
+	    command_has_option("delimiter") || command_has_option("null");
 	for (size_t i = 0; i < l->addresses.n; i++) {
 		const char *text = l->addresses.values[i];
 
 		if (strcmp(text, LISTEN_INHERITED) != 0 &&
 		    !listen_address_parse(text, &address))
 			bk_usage(
-			    "%s'%s' is not tcp://HOST:PORT, udp://HOST:PORT, http://HOST:PORT, "
+			    "'%s' is not tcp://HOST:PORT, udp://HOST:PORT, http://HOST:PORT, "
 			    "unix:PATH, unixgram:PATH, or - for the sockets from systemd or inetd",
-			    command_has_option("listen") ? "option --listen: " :
-							   "",
 			    text);
 	}
 }

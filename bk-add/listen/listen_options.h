@@ -11,6 +11,8 @@
 /* The address that stands for the sockets from systemd or inetd. */
 #define LISTEN_INHERITED "-"
 
+enum listen_framing { FRAMING_AUTO, FRAMING_LINES, FRAMING_OCTETS };
+
 struct listen_options {
 	struct bk_opt_list addresses;
 	enum listen_framing framing;
@@ -19,8 +21,8 @@ struct listen_options {
 	bool has_delimiter; /* True with -d or -0. */
 };
 
-/* Fill *l from `given`. Exit on a usage error. */
-void listen_options_check(struct listen_options *l);
+/* Check the addresses, and complete *l with the value of --framing. Exit on a usage error. */
+void listen_options_check(struct listen_options *l, const char *framing);
 
 struct listen_address {
 	int type; /* SOCK_STREAM or SOCK_DGRAM */

@@ -22,4 +22,8 @@ void operands_read(struct operands *o, const struct ship_options *in,
     const char *name, char **words);
 void operands_fini(struct operands *o);
 
+/* Exit if `pattern` has a form that other programs accept, and that would silently match
+ * nothing. `what` names the pattern in the message. */
+void operands_check_pattern(const char *what, const char *pattern);
+
 #endif

@@ -268,7 +268,7 @@ command_metrics(int argc, char **argv)
 	struct bk_opt opts[] = {
 	    {0, "http", BK_OPT_FLAG, .value = &opt.http,
 		.help = "serve one HTTP request on standard input (inetd)"},
-	    ENSEMBLE_SETTINGS(7),
+	    ENSEMBLE_OPTS,
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};

@@ -122,8 +122,8 @@ void bk_ingest_free(struct bk_ingest *f);
 
 /*
  * Add an input with its own destination to the run of `parent`, which must have
- * been started. The child needs ops->next, and shares the parent's signals,
- * standard output and progress line. It is neither started nor run, and must be
+ * been started. The child needs ops->next, and shares the parent's signals and
+ * progress line. It prints no items, is neither started nor run, and must be
  * freed before the parent. Returns NULL when out of memory.
  */
 struct bk_ingest *bk_ingest_new_child(struct bk_ingest *parent,

@@ -1,7 +1,4 @@
-/*
- * feeder.c - the callbacks through which an input reader adds entries, prints
- * them and closes the log.
- */
+/* feeder.c - the callbacks through which an input reader adds entries and closes the log. */
 #include "bk-add/writer/append/feeder.h"
 
 #include "base/log/log.h"
@@ -54,41 +51,13 @@ close_log(void *arg, bk_done_cb *done, void *done_arg)
 		done(done_arg, BK_OK);
 }
 
-static void
-format_value(void *arg, char letter, struct bk_value *v)
-{
-	const struct feeder *f = arg;
-	const struct bk_pending_items *pending = bk_ingest_pending(f->feed);
-	const struct bk_pending_item *entry = bk_pending_first(pending);
-
-	switch (letter) {
-	case 'l':
-		bk_value_int(v, entry->ledger_id);
-		break;
-	case 'e':
-		bk_value_int(v, entry->id);
-		break;
-	case 'S':
-	case 'R':
-		bk_value_int(v, (int64_t)entry->len);
-		break;
-	case 's':
-		bk_value_bytes(v, bk_pending_payload(pending));
-		break;
-	case 'n':
-		bk_value_text(v, f->o->target);
-		break;
-	}
-}
-
 struct bk_ingest_ops
 feeder_ops(void)
 {
 	return ((struct bk_ingest_ops){.add = feeder_add,
 	    .extend = extend,
 	    .extend_records = extend_records,
-	    .close = close_log,
-	    .value = format_value});
+	    .close = close_log});
 }
 
 enum bk_status

@@ -2,6 +2,7 @@
 #include "bk-add/writer/append/wait_notice.h"
 
 #include "base/log/log.h"
+#include "bk-add/writer/record/service.h"
 #include "client/name/named_log.h"
 #include "meta/chain/waiter.h"
 #include "meta/ledger/tree.h"
@@ -25,28 +26,24 @@ put(struct bk_buf *out, const char *text)
 	return (bk_buf_put(out, text, strlen(text) + 1));
 }
 
-/* Append this process's arguments, with the host and the file added to the log
- * name. Append nothing if the name has both already. */
+/* Append this process's command, with the host and the file added to the log
+ * name. Append nothing if the name has both already, or if systemd would restart the old command. */
 static int
-put_arguments(struct bk_buf *out, const struct options *o)
+put_command(struct bk_buf *out, const struct options *o)
 {
 	const char *host = strstr(o->name_format, "%h") == NULL ? ".%h" : "";
 	bool lacks_file =
 	    o->is_source_path && strstr(o->name_format, "%f") == NULL;
 	const char *file = lacks_file ? ".%f" : "";
-	/* waiter.h describes the two forms of a command. */
-	bool names_program = strcmp(bk_log_program(), "bk-add") != 0;
-	char end = names_program ? BK_WAITER_WORD_END : '\0';
-	int failed = 0;
+	const char end = BK_WAITER_WORD_END;
+	int failed;
 
-	if (*host == '\0' && *file == '\0')
+	if ((*host == '\0' && *file == '\0') || service_is_self())
 		return (0);
-	if (names_program) {
-		for (char **word = o->argv + 1; *word != NULL; word++)
-			if (strchr(*word, end) != NULL)
-				return (0);
-		failed = bk_buf_printf(out, "%s%c", bk_log_program(), end);
-	}
+	for (char **word = o->argv + 1; *word != NULL; word++)
+		if (strchr(*word, end) != NULL)
+			return (0);
+	failed = bk_buf_printf(out, "%s%c", bk_log_program(), end);
 	for (char **word = o->argv + 1; *word != NULL; word++) {
 		bool is_name = *word == o->name_format;
 
@@ -82,7 +79,6 @@ void
 wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
     const struct options *o, const struct bk_lock_probe *probe)
 {
-	const char *unit = getenv("BK_ADD_INSTANCE");
 	char self[128], directory[PATH_MAX], path[BK_PATH_MAX + 1];
 	struct bk_buf record = {0};
 
@@ -108,9 +104,8 @@ wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
 	if (put(&record, o->target) == 0 && put(&record, self) == 0 &&
 	    put(&record, n->owner) == 0 &&
 	    (!o->follow ||
-		(put(&record, unit != NULL ? unit : "") == 0 &&
-		    put(&record, directory) == 0 &&
-		    put_arguments(&record, o) == 0)))
+		(put(&record, "") == 0 && put(&record, directory) == 0 &&
+		    put_command(&record, o) == 0)))
 		bk_meta_create(s->meta, path, bk_buf_content(&record),
 		    BK_NODE_EPHEMERAL, bk_meta_ignore, NULL);
 	bk_buf_fini(&record);

@@ -53,8 +53,8 @@ struct past {
 	/* True if an import has stored all files last modified at or after `oldest`. */
 	bool is_imported;
 	int64_t oldest;
-	/* Whether an import has said that it leaves files out. Release 0.5.0 does not record
-	 * that. `shape` is the shape whose files it did accept then, or 0. */
+	/* Whether an import has said that it leaves files out. A stored position may lack
+	 * that fact. `shape` is the shape whose files it did accept then, or 0. */
 	enum left_out {
 		LEFT_OUT_UNKNOWN,
 		LEFT_OUT_NONE,

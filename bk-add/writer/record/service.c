@@ -98,8 +98,7 @@ identify(const char *last_argument)
 
 /* The next two functions run in a child process, whose exit frees their memory. */
 
-/* An unchanged record keeps its age, so that release 0.5.0, which takes it for that of a
- * dead shipper, reports it even if the unit is restarted every few seconds. */
+/* An unchanged record is not written again, because the unit may restart every few seconds. */
 static void
 write_record(const struct bk_tree *tree)
 {

@@ -19,16 +19,17 @@ struct quorum_settings {
 extern struct quorum_settings ensemble_settings;
 
 /* Option table entries that read the configuration settings "ensemble",
- * "write-quorum" and "ack-quorum" into ensemble_settings. `release` is their `added`. */
+ * "write-quorum" and "ack-quorum" into ensemble_settings. */
 /* clang-format off */
-#define ENSEMBLE_SETTING(name, member, release) \
+#define ENSEMBLE_OPT(name, member) \
 	{0, name, BK_OPT_INT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
-	    .value = &ensemble_settings.member, .arg = "N", .added = (release), \
+	    .value = &ensemble_settings.member, .arg = "N", \
 	    .help = "assume that writers use this setting"}
-#define ENSEMBLE_SETTINGS(release) \
-	ENSEMBLE_SETTING("ensemble", ensemble, release), \
-	ENSEMBLE_SETTING("write-quorum", write, release), \
-	ENSEMBLE_SETTING("ack-quorum", ack, release)
+#define ENSEMBLE_OPTS \
+	ENSEMBLE_OPT("ensemble", ensemble), \
+	ENSEMBLE_OPT("write-quorum", write), \
+	ENSEMBLE_OPT("ack-quorum", ack)
+#define ENSEMBLE_SETTINGS(unused) ENSEMBLE_OPTS
 /* clang-format on */
 
 #define LONGEST_LOGS 3

@@ -26,11 +26,14 @@ enum bk_opt_kind {
 	 * number without a unit means seconds. */
 	BK_OPT_TIME,
 	/* const char *: an optional value, as in --raw[=SIZE]. The variable is
-	 * set to "" if the option is given without a value. Such an option has
-	 * no short form. */
+	 * set to bk_opt_no_value if the option is given without a value. Such
+	 * an option has no short form. */
 	BK_OPT_OPTTEXT,
 	BK_OPT_LIST, /* struct bk_opt_list: all values of a repeated option */
 };
+
+/* An empty string, whose address tells "--name" from "--name=". */
+extern const char bk_opt_no_value[];
 
 struct bk_opt_list {
 	const char **values;
@@ -77,10 +80,6 @@ struct bk_opt {
 	 * both 0, the range is taken from the table in settings.c; an option
 	 * that is not in that table accepts any non-negative value. */
 	int64_t min, max;
-	/* The minor version of the release that added the option, such as 4 for
-	 * 0.4.0, or 0 for the releases up to 0.3.0. An abbreviation that fits
-	 * several options selects the oldest, so a new option breaks no script. */
-	int added;
 	/* Where the value came from; set by the parser. */
 	enum bk_opt_origin origin;
 	/* Location of the value, such as "/etc/bk/config:3"; set by the
@@ -107,6 +106,10 @@ struct bk_program {
 	/* The option table, which ends with BK_COMMON_OPTS (common.h) and
 	 * BK_OPT_END. */
 	struct bk_opt *opts;
+	/* If set, this is called before an unknown option, such as "-x" or "--name", is
+	 * reported. It may exit with a more helpful message. */
+	void (*explain_unknown)(const struct bk_program *p, const char *option,
+	    int argc, char **argv);
 };
 
 /*

@@ -63,9 +63,6 @@ warn_long_record(struct bk_splitter *c)
 	struct bk_log_lines *l = c->log;
 	bool *once = l->dater == &l->own_dater ? &has_warned :
 						 &l->dater->has_long_record;
-	/* The unit bk-ship-dir@ implies no times, and has no --plain. */
-	const char *implied_advice =
-	    c->spec.implies_times ? "give --plain, or" : "give";
 
 	if (*once || !c->spec.multiline)
 		return;
@@ -74,7 +71,7 @@ warn_long_record(struct bk_splitter *c)
 	    "%s: joined %u lines into one record; if they are unrelated, %s "
 	    "an expression for first lines, as in --multiline='^\\S'",
 	    input_name(c), (unsigned)l->record.lines,
-	    c->spec.implies_records ? implied_advice :
+	    c->spec.implies_records ? "give --plain, or" :
 				      "omit --multiline, or give it");
 }
 

@@ -16,18 +16,14 @@
  * restart. */
 enum bk_waiter_field {
 	BK_WAITER_LOG,
-	BK_WAITER_SELF,  /* The lock owner string of the shipper. */
-	BK_WAITER_OWNER, /* The lock owner string of the log's writer. */
-	BK_WAITER_UNIT,  /* The shipper's instance of bk-add@.service, or "". */
+	BK_WAITER_SELF,      /* The lock owner string of the shipper. */
+	BK_WAITER_OWNER,     /* The lock owner string of the log's writer. */
+	BK_WAITER_RESERVED,  /* This is written empty, and is not read. */
 	BK_WAITER_DIRECTORY, /* The shipper's working directory. */
-	/* All further strings are arguments of bk-add that give the shipper a
-	 * log of its own. There may be none. */
-	BK_WAITER_ARGUMENTS
 };
 
-/* bk-ship and bk-journal have no such arguments. Their record ends with a whole command
- * instead, in which this byte follows each word. Release 0.5.0 ignores that command,
- * because it has no final NUL. */
+/* The strings may be followed by a command that gives the shipper a log of its own. This
+ * byte follows each of its words. */
 #define BK_WAITER_WORD_END '\x1f'
 
 /* Return string number `index` of a record, or NULL if there is none. */
