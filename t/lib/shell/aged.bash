@@ -3,7 +3,7 @@
 
 # ship FOLDER [OPTION...]: stores each file FOLDER/N.log in the log FOLDER.N.log.
 ship() {
-	bk-add --resume --line-time "${@:2}" --match "$PWD/$1/*.log" "$1.%f"
+	bk-ship --plain --line-time "${@:2}" "$1.%f" "$PWD/$1/*.log"
 }
 
 # make_logs FOLDER LOGS DAYS: ships files that have a line for each past day, with a ledger

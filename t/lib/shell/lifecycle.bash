@@ -20,7 +20,7 @@ has_logs() {
 
 # resume PATTERN [OPTION...]: ships the matching files once, which must cause no warning.
 resume() {
-	run -0 bk-add --resume --match "$@" 'a.%f'
+	run -0 bk-ship --plain 'a.%f' "$@"
 	[ -z "$output" ]
 }
 

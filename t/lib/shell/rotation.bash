@@ -13,7 +13,7 @@ setup() {
 
 # resume [OPTION...]: runs bk-add --resume, which must succeed without a warning.
 resume() {
-	run -0 bk-add --resume "$@" log "$file"
+	run -0 bk-ship --plain "$@" log "$file"
 	[ -z "$output" ]
 }
 

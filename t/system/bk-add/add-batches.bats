@@ -83,9 +83,9 @@ disk_use() {
 @test "--resume continues after bulk input that spans several ledgers" {
 	cluster
 	log_lines 1 20000 >in
-	bk-add --roll-size 300k --resume log in
+	bk-ship --plain --roll-size 300k log in
 	log_lines 20001 30000 >>in
-	run --separate-stderr -0 bk-add --resume log in
+	run --separate-stderr -0 bk-ship --plain log in
 	prints_nothing without_slow_bookies <<<"$stderr"
 	bk-read log | cmp - in
 }

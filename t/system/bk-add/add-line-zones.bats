@@ -150,7 +150,7 @@ stores_at() {
 	printf '2020-01-01 01:00:0%d x\n' 1 2 3 >app.log.1
 	touch -d '2020-01-01 01:01' app.log.1
 	echo '2020-01-01 02:00:00 pm: x' >app.log
-	bk-add --resume --history --line-time log app.log
+	bk-ship --plain --line-time log app.log
 	[ "$(bk-read -o '%T{%H} ' log)" = '01 01 01 14 ' ]
 }
 

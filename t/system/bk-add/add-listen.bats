@@ -19,8 +19,8 @@ setup() {
 
 # start_receiver [OPTION...]: receives on TCP and UDP for the log "in".
 start_receiver() {
-	start receiver with_ready_fd receiver.ready bk-add --ready-fd 5 \
-	    --listen "tcp://127.0.0.1:$at" --listen "udp://127.0.0.1:$at" "$@" in
+	start receiver with_ready_fd receiver.ready bk-listen --ready-fd 5 \
+	    "$@" in "tcp://127.0.0.1:$at" "udp://127.0.0.1:$at"
 	await_ready receiver
 }
 
@@ -550,10 +550,10 @@ is_drained() {
 }
 
 @test "SIGTERM before the log is open stores what has arrived" {
-	start first bk-add --listen unix:socket in
+	start first bk-listen in unix:socket
 	wait_until 60 test -S socket
 	echo first | socat -t 240 - UNIX:socket
-	start receiver bk-add --wait=1h --listen "tcp://127.0.0.1:$at" in
+	start receiver bk-listen --wait=1h in "tcp://127.0.0.1:$at"
 	wait_until 60 grep -q waiting receiver.log
 	echo early >"$tcp"
 	kill "${pid[receiver]}"
@@ -587,7 +587,7 @@ os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
 	[[ $status = @(69|75) ]]
 	grep 'received input that is not stored' receiver.log
 
-	start receiver bk-add --listen "tcp://127.0.0.1:$at" in
+	start receiver bk-listen in "tcp://127.0.0.1:$at"
 	wait_until 60 grep -q waiting receiver.log
 	echo early >"$tcp"
 	kill "${pid[receiver]}"
@@ -600,7 +600,7 @@ os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
 # bats test_tags=extra
 @test "systemd can pass a datagram socket, which replaces the addresses" {
 	start receiver systemd-socket-activate --datagram -l "127.0.0.1:$at" -E BK_CONFIG -E HOME \
-	    bk-add --listen unix:unused in
+	    bk-listen in unix:unused
 	wait_until 60 is_drained
 	echo hello >"$udp"
 	wait_until 60 has hello
@@ -634,19 +634,19 @@ os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
 @test "invalid addresses and conflicting options are refused" {
 	local word
 	for word in 5140 127.0.0.1:5140 tcp://5140 tcp://localhost udp://127.0.0.1:70000 unix: in; do
-		run -64 bk-add --listen "$word" in
+		run -64 bk-listen in "$word"
 		[[ $output = *'is not tcp://HOST:PORT'* ]]
 	done
 	for word in -F --resume -mx -r -w -n --raw --unacked=x --framing=x --max-connections=0 file; do
-		run -64 bk-add --listen unix:socket in "$word"
+		run -64 bk-listen in "$word" unix:socket
 	done
-	run -64 bk-add --listen unix:socket 7
+	run -64 bk-listen 7 unix:socket
 	run -0 bk-add --framing lines -m text in
 	[[ $output = *'no effect without --listen'* ]]
-	run -78 bk-add --listen - in </dev/null
+	run -78 bk-listen in - </dev/null
 	start_receiver --listen unixgram:datagram
 	for word in {tcp,udp}"://127.0.0.1:$at" unixgram:datagram; do
-		run -71 bk-add --listen unix:socket --listen "$word" other
+		run -71 bk-listen other unix:socket "$word"
 		[[ $output = *'address in use'* ]]
 		[ ! -e socket ]
 	done
@@ -677,7 +677,7 @@ reports_waiters() {
 	start queued bash -c 'exec bk-add --wait in < <(echo line)'
 	wait_until 60 grep -q waiting queued.log
 	start blocked sh -c 'exec bk-add --wait in <>busy'
-	start second bk-add --listen unix:socket in
+	start second bk-listen in unix:socket
 	echo line >busy
 	wait_until 120 reports_waiters 2
 	grep -w "${pid[blocked]}" report

@@ -31,7 +31,7 @@ kilobytes() { awk -v field="$1:" '$1 == field { print $2 }' "$2"; }
 # follow OPTION...: starts the shipper, and saves its status in the file "before".
 follow() {
 	append seq 2
-	start add bk-add -E 1 -F -o . "$@" --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -E 1 -F -o . "$@" 'a.%f' 'logs/*.log'
 	wait_until 120 is_stored
 	cat "/proc/${pid[add]}/status" >before
 }

@@ -19,7 +19,7 @@ shows() {
 @test "the metrics show a backlog during an outage, and do not grow with the files" {
 	local size
 	seq 3 >logs/x
-	start add bk-add -F --metrics "unix:$dir/http" --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F --metrics "unix:$dir/http" 'a.%f' 'logs/*'
 	wait_until 60 shows stored_lines_total 3
 	shows unread_bytes 0
 	shows oldest_unread_age_seconds 0
@@ -49,7 +49,7 @@ shows() {
 	((EUID != 0)) || restrict=(setpriv '--bounding-set=-dac_override,-dac_read_search')
 	mkdir logs/open
 	echo 1 >logs/open/x
-	start add "${restrict[@]}" bk-add -F --metrics "unix:$dir/http" --match 'logs/*/?' 'a.%f'
+	start add "${restrict[@]}" bk-ship --plain -F --metrics "unix:$dir/http" 'a.%f' 'logs/*/?'
 	wait_until 60 shows stored_lines_total 1
 	shows 'files{state="failed"}' 0
 	mv logs/open/x{,.1}
@@ -64,16 +64,16 @@ shows() {
 
 @test "a warning about missing lines is counted" {
 	seq 3 >logs/x
-	bk-add --resume a.x logs/x
+	bk-ship --plain a.x logs/x
 	seq 7 9 >logs/x
-	start add bk-add -F --metrics "unix:$dir/http" a.x logs/x
+	start add bk-ship --plain -F --metrics "unix:$dir/http" a.x logs/x
 	wait_until 60 shows loss_warnings_total 1
 }
 
 @test "the metrics are served before the metadata store can be used" {
 	seq 3 >logs/x
 	hold_store
-	start add bk-add -F --metrics "unix:$dir/http" a.x logs/x
+	start add bk-ship --plain -F --metrics "unix:$dir/http" a.x logs/x
 	wait_until 60 shows oldest_unread_age_seconds '[1-9].*'
 	shows unread_bytes 6
 	stop holder KILL
@@ -85,10 +85,10 @@ shows() {
 	address=127.0.0.1:${port[b1]}
 	echo "metrics $address" >>"$XDG_CONFIG_HOME/bk/config"
 	echo 1 >logs/x
-	bk-add --resume a.x logs/x
+	bk-ship --plain a.x logs/x
 	bk-add --me 2 a.y
 	has 2
-	run -71 bk-add -F --metrics "$address" a.x logs/x
+	run -71 bk-ship --plain -F --metrics "$address" a.x logs/x
 	run -64 bk-add --metrics "$address" -m 3 a.y
 	[[ $output = *'needs --resume, -F or --listen'* ]]
 }
@@ -97,7 +97,7 @@ shows() {
 @test "the journal's metrics count the entries and show an outage" {
 	start_journald
 	journal_say one
-	start add with_journal bk-add -F --metrics "unix:$dir/http" --journal log -- -t test
+	start add with_journal bk-journal -F --metrics "unix:$dir/http" log -- -t test
 	wait_until 60 shows stored_lines_total 1
 	shows waiting_seconds 0
 	shows oldest_unread_age_seconds 0
@@ -115,10 +115,10 @@ shows() {
 # bats test_tags=root
 @test "a warning about missing journal entries is counted" {
 	start_journald
-	(with_journal bk-add --resume --journal log)
+	(with_journal bk-journal log)
 	stop journald
 	rm -r journal/run/log
 	start_journald
-	start add with_journal bk-add -F --metrics "unix:$dir/http" --journal log
+	start add with_journal bk-journal -F --metrics "unix:$dir/http" log
 	wait_until 60 shows loss_warnings_total 1
 }

@@ -43,7 +43,7 @@ has_shape() {
 
 @test "an oversized record is cut at a line" {
 	{ records 1; seq -f '%10000g' 600; } >in
-	run -0 bk-add --multiline --resume log in
+	run -0 bk-ship --plain --multiline log in
 	[ -z "$output" ]
 	bk-read log | cmp - in
 	[ "$(bk-read -o '%e\n' log | xargs)" = '0 1' ]
@@ -64,7 +64,7 @@ has_shape() {
 
 @test "the last record of a file is stored when it is idle, and at SIGTERM" {
 	records 1 >app.log
-	start add bk-add -F --multiline -T log app.log
+	start add bk-ship --plain -F --multiline -T log app.log
 	wait_until 60 has_shape 3
 	env printf '\tlate\n\tlines\n' >>app.log
 	wait_until 60 has_shape '3 2'
@@ -73,13 +73,13 @@ has_shape() {
 	stop add
 	[ "$status" -eq 0 ]
 	has_shape '3 2 3 3'
-	bk-add --resume log app.log
+	bk-ship --plain log app.log
 	bk-read log | cmp - app.log
 }
 
 @test "a crash after a pause stays with its trace" {
 	records 1 >app.log
-	start add bk-add -F --multiline log app.log
+	start add bk-ship --plain -F --multiline log app.log
 	wait_until 60 has_shape 3
 	run -1 python3 -c 'raise OSError'
 	env printf '%s\n' "$output" >>app.log
@@ -89,18 +89,18 @@ has_shape() {
 # crash [FRAMES]: appends a trace whose message has a date, and ships it with a new run.
 crash() {
 	{ echo 'Error: expired on 2019-01-01 10:00:00'; seq -f '  at %99g' "${1:-1}"; echo End; } >>app.log
-	prints_nothing bk-add --resume --line-time --multiline log app.log
+	prints_nothing bk-ship --plain --line-time --multiline log app.log
 }
 
 @test "a crash stays with its trace after a restart, a long trace and a rotation" {
 	records 1 >app.log
-	bk-add --resume --line-time --multiline log app.log
+	bk-ship --plain --line-time --multiline log app.log
 	crash 500
 	crash
 	mv app.log app.log.1
 	gzip app.log.1
 	: >app.log
-	bk-add --resume --line-time --multiline log app.log
+	bk-ship --plain --line-time --multiline log app.log
 	crash
 	has_shape '3 502 3 3'
 	prints_nothing bk-read --until 2019-06-01 log
@@ -109,16 +109,16 @@ crash() {
 @test "an input without times is not joined after a restart" {
 	for _ in 1 2; do
 		printf 'one\n two\n' >>app.log
-		bk-add --resume --multiline log app.log
+		bk-ship --plain --multiline log app.log
 	done
 	has_shape '1 1 1 1'
 }
 
 @test "records of over 1,000 lines stay whole, with one warning" {
 	{ records 1; seq 997; } >app.log
-	prints_nothing bk-add --resume --multiline log app.log
+	prints_nothing bk-ship --plain --multiline log app.log
 	{ records 2 3; seq 998; records 4; seq 998; } >>app.log
-	run -0 bk-add --resume --multiline log app.log
+	run -0 bk-ship --plain --multiline log app.log
 	[[ ${#lines[@]} = 1 && $output = *'app.log: joined 1001 lines'*--multiline* ]]
 	has_shape '1000 3 1001 1001'
 	run -0 bk-add --multiline other app.log app.log
@@ -127,12 +127,12 @@ crash() {
 
 @test "a record ends with its rotated file, even without a newline" {
 	records 1 >app.log
-	bk-add --resume --multiline log app.log
+	bk-ship --plain --multiline log app.log
 	records 2 | head -c -1 >>app.log
 	mv app.log app.log.1
 	gzip app.log.1
 	records 3 >app.log
-	run -0 bk-add --resume --multiline log app.log
+	run -0 bk-ship --plain --multiline log app.log
 	[ -z "$output" ]
 	has_shape '3 3 3'
 	bk-read log | cmp - <(records 1 2 3)
@@ -140,10 +140,10 @@ crash() {
 
 @test "no line is repeated after a power cut in the middle of a record" {
 	records {1..200} >app.log
-	bk-add --resume --multiline log app.log
+	bk-ship --plain --multiline log app.log
 	truncate -s "$(head -n 500 app.log | wc -c)" app.log
 	records 201 >>app.log
-	bk-add --resume --multiline log app.log
+	bk-ship --plain --multiline log app.log
 	bk-read log | cmp - <(records {1..201})
 }
 

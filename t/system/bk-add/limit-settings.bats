@@ -24,7 +24,7 @@ limits_are() {
 	configure 'keep-time 1h' 'bk-add.keep-size 1M'
 	echo 1 | tee logs/{x,y}
 	bk-add -m 1 added
-	bk-add --resume resumed logs/x
+	bk-ship --plain resumed logs/x
 	bk-ship 'a.%f' 'logs/*'
 	start listener bk-listen heard "unix:$dir/socket"
 	wait_until 60 socat -u logs/x "UNIX-CONNECT:$dir/socket"

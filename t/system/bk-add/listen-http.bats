@@ -360,7 +360,7 @@ assert statuses(connect(chunked(b"x" * 99999, 50000) * 2)) == [200, 200]'
 	local plain
 	plain=$(free_port)
 	start receiver systemd-socket-activate -l "127.0.0.1:$plain" -l "127.0.0.1:$at" \
-	    -E BK_CONFIG -E HOME bk-add in --listen "$url"
+	    -E BK_CONFIG -E HOME bk-listen in "$url"
 	wait_until 60 listens "$at"
 	gets 200 -d http
 	echo plain | socat -t 60 - "TCP:127.0.0.1:$plain"

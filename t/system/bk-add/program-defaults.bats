@@ -42,7 +42,7 @@ is_refused() {
 	start_journald
 	journal_say early
 	(with_journal bk-journal -q own -- -t test)
-	(with_journal bk-add --resume --journal storing -- -t test)
+	(with_journal bk-journal storing -- -t test)
 	received=$(($(journal_ctl -t test -o json | jq -r .__REALTIME_TIMESTAMP) / 1000))
 	[ "$(bk-read -o %T own)" -eq "$received" ]
 	[ "$(bk-read -o %T storing)" -gt "$received" ]
@@ -54,7 +54,7 @@ is_refused() {
 	journal_say one
 	(with_journal bk-journal -q log)
 	journal_say two
-	(with_journal bk-add --resume --journal log)
+	(with_journal bk-journal log)
 	start shipper with_journal bk-journal -F log
 	journal_say three
 	wait_until 60 has_journal log
@@ -73,7 +73,7 @@ is_refused() {
 	    bk-journal -F log -- --until today
 	is_refused 'with bk-journal: give -F' bk-journal log -- -f
 	is_refused 'a cursor in bk-journal' bk-journal log -- -n 1 --cursor x
-	is_refused 'with --journal: use -F instead of --resume' bk-add --resume --journal log -- -f
+	is_refused 'with --journal: use -F instead of --resume' bk-journal log -- -f
 }
 
 # bats test_tags=quick

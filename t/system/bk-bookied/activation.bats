@@ -181,7 +181,7 @@ local_servers() {
 		start b1 with_ready_fd b1.ready "${without[@]}" bk-bookied \
 		    --data "data-$error" --memory 2M --ready-fd 5
 		await_ready b1
-		"${without[@]}" bk-add -E 1 --resume app input
+		"${without[@]}" bk-ship --plain -E 1 app input
 		bk-read app | cmp - input
 		start_hub h1 -E 1 --shards 1
 		hub-sub -s me -c 0 news

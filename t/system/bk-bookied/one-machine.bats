@@ -28,7 +28,7 @@ newest_copies() {
 @test "a running writer keeps two copies after a second bookie has joined" {
 	launch b1 bk-bookied
 	echo line >app.log
-	start shipper bk-add -F app app.log
+	start shipper bk-ship --plain -F app app.log
 	bk-read --wait -F -c 1 app
 	[ "$(newest_copies)" -eq 1 ]
 	bk-ledger status -J | jq -e '.healthy and .replicas.few_copies == null'

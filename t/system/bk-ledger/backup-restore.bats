@@ -94,7 +94,7 @@ everything() {
 	bk-ledger backup saved
 	replace_cluster 1
 	seq 21 90 >file
-	start shipper bk-add -F -o '%s\n' other file
+	start shipper bk-ship --plain -F -o '%s\n' other file
 	start_hub h1
 	wait_until 60 grep -qx 90 shipper.out
 	wait_until 60 sh -c 'bk-ledger restore saved 2>&1 | grep -q "stop the shipper other@"'

@@ -9,7 +9,7 @@ load ../../lib/shell/damage
 # bats test_tags=quick
 @test "the local cluster's logs, positions, jobs and delayed messages come back" {
 	seq 100 >file
-	bk-add -q --resume app file
+	bk-ship --plain -q app file
 	hub-sub -s worker -c 0 jobs
 	seq 3 | hub-pub jobs
 	hub-sub -s worker --shared -c 1 --retry-delay 1ms jobs -- grep -qx 2
@@ -24,7 +24,7 @@ load ../../lib/shell/damage
 	run -0 bk-ledger restore saved
 	[[ $output = *'message ids'* ]]
 	seq 101 200 >>file
-	bk-add --resume app file
+	bk-ship --plain app file
 	bk-read app | cmp - file
 	[ "$(hub-sub -s worker --attach --drain jobs | sort | xargs)" = '1 3' ]
 	hub-pub --list jobs | grep reminder | cmp - delayed

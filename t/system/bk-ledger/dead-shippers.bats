@@ -38,7 +38,7 @@ pass() {
 # ship ARGUMENT...: starts a shipper, and waits until it has stored a new line of logs/x.
 ship() {
 	echo "line $((++shipped))" >>logs/x
-	start add env --default-signal=HUP bk-add -vv -F -T --host web1 "$@"
+	start add env --default-signal=HUP bk-ship --plain -vv -F -T --host web1 "$@"
 	wait_until 60 grep -q 'registered with logs\|cannot register' add.log
 	wait_until 60 grep -q . add.out
 }
@@ -111,23 +111,23 @@ has_no_record() {
 	mkdir other
 	echo 1 | tee logs/{x,y,z} other/w
 	touch -d '2 days ago' logs/*
-	start add bk-add -v -F --host web1 --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -v -F --host web1 'a.%f' 'logs/*'
 	wait_until 60 sh -c '[ "$(grep -c "released the log" add.log)" = 3 ]'
 	pass 61
 	are_dead
 	stop add KILL
 	pass 61
-	bk-add --resume --host web1 --match 'other/*' 'a.%f'
-	bk-add -n --resume --host web1 --match 'logs/*' 'a.%f'
+	bk-ship --plain --host web1 'a.%f' 'other/*'
+	bk-ship --plain -n --host web1 'a.%f' 'logs/*'
 	bk-add -m note a.x
 	are_dead "a.*@web1:$dir/logs/*"
-	bk-add --resume --host web1 --match "$dir/logs/*" 'a.%f'
+	bk-ship --plain --host web1 'a.%f' "$dir/logs/*"
 	has_no_record
 }
 
 @test "a later writer or the deletion of the log clears the finding, but a recovery does not" {
 	local remedy
-	for remedy in 'bk-add -m note app' 'bk-add --resume --host web2 app logs/x' \
+	for remedy in 'bk-ship --plain -m note app' 'bk-add --host web2 app logs/x' \
 	    'bk-ledger delete -y app'; do
 		ship app logs/x
 		stop add KILL
@@ -153,7 +153,7 @@ has_no_record() {
 }
 
 @test "a shipper without files is named, and special characters in its name are escaped" {
-	start add bk-add -vv -F --host web1 --match $'logs/"\'\n\xff$(touch run)*' 'a.%f'
+	start add bk-ship --plain -vv -F --host web1 $'logs/"\'\n\xff$(touch run)*' 'a.%f'
 	wait_until 60 grep -qa 'registered without logs' add.log
 	stop add KILL
 	pass 61
@@ -183,14 +183,14 @@ crash_is_reported() {
 }
 
 @test "a command that fails at once leaves no record" {
-	run -66 bk-add -F --host web1 app logs
+	run -66 bk-ship --plain -F --host web1 app logs
 	has_no_record
 }
 
 @test "a service that fails at once is named, even if it has no log" {
-	SYSTEMD_EXEC_PID=1 run -66 bk-add -F --host web1 app logs
+	SYSTEMD_EXEC_PID=1 run -66 bk-ship --plain -F --host web1 app logs
 	has_no_record
-	run -66 sh -c 'SYSTEMD_EXEC_PID=$$ exec bk-add -F --host web1 app logs'
+	run -66 sh -c 'SYSTEMD_EXEC_PID=$$ exec bk-ship --plain -F --host web1 app logs'
 	pass 61
 	are_dead "app@web1:$dir/logs"
 	ship app logs/x
@@ -200,7 +200,7 @@ crash_is_reported() {
 @test "a listener is named after a kill, and not after a stop" {
 	for signal in TERM KILL; do
 		has_no_record
-		start add bk-add -vv -T --host web1 --listen "unix:$dir/socket" app
+		start add bk-listen -vv -T --host web1 app "unix:$dir/socket"
 		wait_until 60 grep -q 'registered with' add.log
 		echo line | socat -u - "UNIX-CONNECT:$dir/socket"
 		wait_until 60 grep -q . add.out
@@ -216,7 +216,7 @@ crash_is_reported() {
 	stop add
 	rm logs/x
 	mkdir logs/x
-	run -66 bk-add -F --host web1 app logs/x
+	run -66 bk-ship --plain -F --host web1 app logs/x
 	pass 61
 	are_dead "app@web1:$dir/logs/x"
 }
@@ -227,13 +227,13 @@ crash_is_reported() {
 	for signal in TERM KILL; do
 		has_no_record
 		journal_say "$signal"
-		start add with_journal bk-add -vv -F --host web1 --journal log
+		start add with_journal bk-journal -vv -F --host web1 log
 		wait_until 60 grep -q 'registered with logs' add.log
 		stop add "$signal"
 	done
 	pass 61
 	are_dead log@web1:journal
-	(with_journal bk-add --resume --journal log)
+	(with_journal bk-journal log)
 	are_dead
 }
 
@@ -254,7 +254,7 @@ crash_is_reported() {
 
 # bats test_tags=store:zk
 @test "a stop during an outage ends with a warning" {
-	start add bk-add -F --match 'none/*' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'none/*'
 	wait_until 60 is_registered
 	kill -STOP "$ZK_PID"
 	wait_until 60 is_stopped "$ZK_PID"

@@ -142,11 +142,11 @@ wipe() {
 
 @test "bk-add --resume finds its position behind a deleted ledger" {
 	echo a >file
-	bk-add --resume shipped file
+	bk-ship --plain shipped file
 	bk-add -m other shipped
 	bk-ledger delete -v -y --force "$(bk-ledger list -o '%l\n' shipped | tail -n 1)"
 	echo b >>file
-	bk-add --resume shipped file
+	bk-ship --plain shipped file
 	[ "$(bk-read "$(bk-ledger list -o '%l\n' shipped | tail -n 1)")" = b ]
 }
 
@@ -175,8 +175,8 @@ wipe() {
 @test "bk-add --resume does not continue an encrypted log without the key" {
 	bk-ledger keygen key
 	echo a >file
-	bk-add --resume --seal key shipped file
+	bk-ship --plain --seal key shipped file
 	echo b >>file
-	run -77 bk-add --resume shipped file
+	run -77 bk-ship --plain shipped file
 	[ "$(bk-read --seal key shipped)" = a ]
 }

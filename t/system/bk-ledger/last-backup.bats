@@ -196,7 +196,7 @@ start_stuck_backup() {
 # bats test_tags=store:local
 @test "dismissing a host that is called backup keeps the record of the backup" {
 	bk-ledger backup saved
-	start add bk-add -vv -F --host backup app "$dir/missing"
+	start add bk-ship --plain -vv -F --host backup app "$dir/missing"
 	wait_until 60 grep -q ': registered with' add.log
 	stop add KILL
 	wait_until 60 eval '[[ $(bk-ledger cluster -n dismiss backup) = app@backup:* ]]'

@@ -17,7 +17,7 @@ fill_by_following() {
 	done
 	export XDG_STATE_HOME=$dir/b1
 	lines | head -n 30000 >app.log
-	start w bk-add -F app app.log
+	start w bk-ship --plain -F app app.log
 	wait_until 120 grep -q 'waiting: ' w.log
 	grep -Eq 'waiting: .*(read-only; run|no space left)' w.log
 }
@@ -71,7 +71,7 @@ is_empty() { prints_nothing bk-read app; }
 	one_copy
 	start_bookie b1
 	seq 100 >app.log
-	start w bk-add -F app app.log
+	start w bk-ship --plain -F app app.log
 	wait_until 60 has_last_line
 	kill -USR2 "${pid[b1]}"
 	wait_until 60 mode_is read-only
@@ -84,7 +84,7 @@ is_empty() { prints_nothing bk-read app; }
 	wait_until 60 has_last_line
 	stop w KILL
 	echo 102 >>app.log
-	bk-add --resume app app.log
+	bk-ship --plain app app.log
 	[ "$(bk-read app)" = $'101\n102' ]
 	[ ! -s w.log ]
 }

@@ -54,8 +54,8 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 	options=(--seal key --password-file password)
 	seq 100 >a
 	seq 201 300 >b
-	bk-add "${options[@]}" --resume log a
-	bk-add "${options[@]}" --resume log b
+	bk-ship --plain "${options[@]}" log a
+	bk-ship --plain "${options[@]}" log b
 	expires --seal key
 	run -77 bk-add --password-file password -m plain log
 	run -77 bk-add --seal key -m guessed log
@@ -63,19 +63,19 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 	echo 301 >>b
 	mv b b.1
 	echo 302 >b
-	bk-add "${options[@]}" --resume log a
-	bk-add "${options[@]}" --resume log b
+	bk-ship --plain "${options[@]}" log a
+	bk-ship --plain "${options[@]}" log b
 	log_is $'101\n301\n302' --seal key
 }
 
 @test "the open ledger of a killed shipper expires, and the shipper resumes" {
 	seq 100 >app.log
-	start shipper bk-add -F log app.log
+	start shipper bk-ship --plain -F log app.log
 	wait_until 60 log_is "$(seq 100)"
 	stop shipper KILL
 	expires
 	echo 101 >>app.log
-	bk-add --resume log app.log
+	bk-ship --plain log app.log
 	log_is 101
 }
 
@@ -113,7 +113,7 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 	bk-ledger create --keep-time 1ms log
 	for i in {1..40}; do
 		echo "$i" >>app.log
-		bk-add -T --resume log app.log >>stored
+		bk-ship --plain -T log app.log >>stored
 	done
 	seq 40 | cmp - stored
 	wait_until 60 log_is ''
@@ -127,7 +127,7 @@ compacts_to_nothing() { bk-ledger compact && log_is ''; }
 	local name
 	seq 3 >app.log
 	for name in log kept; do
-		start "$name" bk-add -F "$name" app.log
+		start "$name" bk-ship --plain -F "$name" app.log
 	done
 	wait_until 60 log_is "$(seq 3)"
 	[ "$(bk-read --wait -f -c 3 kept)" = "$(seq 3)" ]

@@ -62,7 +62,7 @@ requests() {
 @test "a search of many logs does not read the epoch of their indexes for each log" {
 	mkdir in
 	for n in {1..40}; do padded_lines "${n}1" "${n}4" >"in/$n"; done
-	bk-add --reuse-ledger --resume --match "$PWD/in/*" app.%f
+	bk-ship --plain app.%f "$PWD/in/*"
 	bk-ledger index --match 'app.*'
 	is_fully_indexed app.7
 	requests bk-read --find id72 -o %n --match 'app.*'

@@ -46,7 +46,7 @@ random_journal() {
 	mkdir -p journals
 	python3 "$BATS_TEST_DIRNAME/random_journal.py" "$1" "$2" |
 		/lib/systemd/systemd-journal-remote -o "$PWD/journals/$3.journal" -
-	bk-add --resume --line-time --journal "$3" -- --file "$PWD/journals/$3.journal"
+	bk-journal "$3" -- --file "$PWD/journals/$3.journal"
 }
 
 # short_journal [OPTION...]: prints the folder "journals" with journalctl. systemd 252

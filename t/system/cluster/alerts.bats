@@ -322,7 +322,7 @@ run_cron_job() {
 	kill -CONT "${pid[b1]}"
 	stop ship
 	# The record of this shipper gets a time far from the present.
-	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-add -F -T other app.old
+	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-ship --plain -F -T other app.old
 	wait_until 60 test -s dead.out
 	stop dead KILL
 	collector c1

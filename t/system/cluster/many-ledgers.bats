@@ -153,10 +153,10 @@ ship_unsorted() {
 	perl -MPOSIX -e 'for $day (reverse 1 .. shift) {
 	    print strftime("%FT%T", gmtime($^T - $day * 86400)), ".${_}Z id$day\n"
 		for 100, 203, 200 }' "$2" >"$1"
-	bk-add --resume --line-time --roll-size 80B "$1" "$1"
+	bk-ship --plain --line-time --roll-size 80B "$1" "$1"
 	bk-ledger set -qy --roll-size 0 "$1"
 	date -u '+%FT%T.000Z recent' >>"$1"
-	bk-add --resume --line-time --reuse-ledger "$1" "$1"
+	bk-ship --plain --line-time "$1" "$1"
 }
 
 explain_empty_period() {

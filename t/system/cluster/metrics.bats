@@ -33,7 +33,7 @@ start_cluster() {
 start_late_shipper() {
 	echo line >app.txt
 	http[add]=127.0.0.1:$(free_port)
-	start add bk-add -F --cluster "zk://127.0.0.1:$(free_port)/ledgers" \
+	start add bk-ship --plain -F --cluster "zk://127.0.0.1:$(free_port)/ledgers" \
 	    --metrics "${http[add]}" app app.txt
 	wait_until 60 eval 'get add metrics >/dev/null'
 }
@@ -62,7 +62,7 @@ is_ready() {
 	wait_until 60 grep -q read-only b2.log
 	start_late_shipper
 	http[receiver]=127.0.0.1:$(free_port)
-	start receiver bk-add --listen unix:socket --metrics "${http[receiver]}" received
+	start receiver bk-listen --metrics "${http[receiver]}" received unix:socket
 	wait_until 60 get receiver metrics
 	for name in b2 h1 cluster add receiver; do
 		get $name metrics >metrics.txt
@@ -297,7 +297,7 @@ is_up() {
 	start generate_load generate_load
 	start_late_shipper
 	# The record of this shipper gets a time far from the present.
-	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-add -F -T app app.txt
+	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-ship --plain -F -T app app.txt
 	wait_until 60 test -s dead.out
 	stop dead KILL
 	with_clock -3d bk-ledger backup saved

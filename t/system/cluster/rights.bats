@@ -100,7 +100,7 @@ unchanged() {
 		bk-add -m x b.new
 		bk-add -m x --fence b.live
 		bk-add -m x --wait b.log
-		bk-add --resume b.log input
+		bk-ship --plain b.log input
 		bk-add -m x $id
 		bk-read --recover b.live
 		bk-read --recover $id

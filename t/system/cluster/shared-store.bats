@@ -70,7 +70,7 @@ start_daemons() {
 	# Another user takes over the log of a member whose writer was killed.
 	echo killed >lines
 	chmod a+r lines
-	start writer become $member bk-add -F app lines
+	start writer become $member bk-ship --plain -F app lines
 	wait_until 60 has killed app
 	stop writer KILL
 	as $owner bk-add -m last app

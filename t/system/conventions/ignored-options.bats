@@ -16,7 +16,7 @@ setup() {
 @test "bk-add names the command that changes a differing limit, and is otherwise silent" {
 	local options
 	echo line >file
-	run -0 bk-add --resume --keep-time 7d app.file file
+	run -0 bk-ship --plain --keep-time 7d app.file file
 	[ -z "$output" ]
 	for options in '--keep-time 90d -m x app.file' '--keep-size 1G --resume app.file file' \
 	    '--keep-time none --wait -m x app.file' '--keep-size 2G --resume --match fil[e] app.%f'; do

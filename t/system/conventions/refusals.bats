@@ -157,7 +157,7 @@ mix() {
 		refused 74 bk-add --fence --unacked files/rest $log files/folder
 		refused 64 bk-add --fence -o %z $log files/good
 	done
-	refused 66 bk-add --resume new files/typo
+	refused 66 bk-ship --plain new files/typo
 	refused 66 bk-add "$spare" files/good files/typo
 }
 

@@ -89,9 +89,9 @@ load ../../lib/shell/common
 	mkdir -p "$HOME"
 	echo home >"$HOME/a.log"
 	bk-add -q operand '~/a.log'
-	bk-add --resume --match '~/*.log' 'glob.%f'
+	bk-ship --plain 'glob.%f' '~/*.log'
 	[ "$(bk-read operand --match 'glob.*' | xargs)" = 'home home' ]
-	run -66 bk-add --resume --match '~/*.log' --exclude '~/a.log' 'excluded.%f'
+	run -66 bk-ship --plain --exclude '~/a.log' 'excluded.%f' '~/*.log'
 	[ "$(bk-add --complete -- --match '')" = $'\tFILE' ]
 	[ "$(bk-read --complete -- --match op | cut -f 1)" = operand ]
 	mkdir '~'

@@ -166,7 +166,7 @@ is_gone() { prints_nothing hub-sub --peek "$1"; }
 @test "the local bookies start the hub when its messages expire" {
 	local hub due=$XDG_STATE_HOME/bk/hub.due
 	seq 3 >app.log
-	start shipper bk-add -F app app.log
+	start shipper bk-ship --plain -F app app.log
 	hub-pub --keep 1d t
 	hub-pub -m kept t
 	hub=$(hub-relay --list hubs | cut -f 3)
@@ -184,7 +184,7 @@ is_gone() { prints_nothing hub-sub --peek "$1"; }
 @test "the local hub is started again after jumps of the clock" {
 	local hub due=$XDG_STATE_HOME/bk/hub.due
 	seq 3 >app.log
-	start shipper bk-add -F app app.log
+	start shipper bk-ship --plain -F app app.log
 	hub-pub --keep 1d t
 	hub-pub -m kept t
 	hub=$(hub-relay --list hubs | cut -f 3)

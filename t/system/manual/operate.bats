@@ -155,10 +155,10 @@ follow() {
 	new_cluster
 	start_bookies 2
 	seq 1 500 >file
-	bk-add --resume app file
+	bk-ship --plain app file
 	run_display 'BACKING UP' 1
 	seq 501 1000 >>file
-	bk-add --resume app file
+	bk-ship --plain app file
 	display bk-operate.7 'BACKING UP' 2 | localize | sed -n 's/^[0-9][0-9* ]*//p' >job
 	run -0 sh -e job
 	[ -z "$output" ]
@@ -168,7 +168,7 @@ follow() {
 	run_display 'Restoring a backup' 1
 	bk-read app | cmp - file
 	echo 1001 >>file
-	bk-add --resume app file
+	bk-ship --plain app file
 	bk-read app | cmp - file
 }
 

@@ -186,7 +186,7 @@ follow() {
 	new_cluster
 	start_bookies 2
 	echo line >shop.log
-	start add bk-add -F --host web1 shop shop.log
+	start add bk-ship --plain -F --host web1 shop shop.log
 	wait_until 60 has line shop
 	recipe 1 >lines
 	crontab -n lines
@@ -424,7 +424,7 @@ arrives_by_tls() {
 @test "Syslog over TLS: a client with a certificate reaches the receiver" {
 	certificates here there
 	port[tls]=$(free_port) port[plain]=$(free_port)
-	start receiver bk-add --listen "tcp://127.0.0.1:${port[plain]}" secured
+	start receiver bk-listen secured "tcp://127.0.0.1:${port[plain]}"
 	recipe | sed "s/6514/${port[tls]},bind=127.0.0.1/; s/5140/${port[plain]}/; 1s/^/exec /" >script
 	start tls bash script
 	wait_until 60 listens "${port[plain]}"

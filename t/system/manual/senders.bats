@@ -119,7 +119,7 @@ forwards_through_restarts() {
 	at=$(free_port)
 	on_port 3 >bk.conf
 	burst_and_stop 50000
-	start receiver bk-add --listen "tcp://127.0.0.1:$at" forwarded
+	start receiver bk-listen forwarded "tcp://127.0.0.1:$at"
 	wait_until 60 listens "$at"
 	start_rsyslog
 	wait_until 240 has_orders 50000 bk-read forwarded
@@ -134,7 +134,7 @@ forwards_through_restarts() {
 	chmod +x bk-syslog
 	burst_and_stop 50000
 	on_port 3 >bk.conf
-	start receiver bk-add --listen "tcp://127.0.0.1:$at" burst.forwarded
+	start receiver bk-listen burst.forwarded "tcp://127.0.0.1:$at"
 	wait_until 60 listens "$at"
 	start_rsyslog
 	wait_until 240 has_orders 50000 bk-read --match 'burst.*'
@@ -172,7 +172,7 @@ start_unit() {
 		stop systemd
 	done
 	bk-read "received.$(uname -n)" | cmp - <(seq 10)
-	run -64 bk-add --listen - ftp://127.0.0.1:21 in
+	run -64 bk-listen ftp://127.0.0.1:21 in -
 	[[ $output = *"'ftp://127.0.0.1:21' is not tcp://HOST:PORT"* ]]
 }
 

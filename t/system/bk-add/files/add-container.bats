@@ -39,7 +39,7 @@ has_shape() {
 ships() {
 	local file
 	for file in cri docker; do
-		prints_nothing bk-add --resume --container "${@:2}" $file $file
+		prints_nothing bk-ship --plain --container "${@:2}" $file $file
 		bk-read $file | cmp - ./$file
 		has_shape $file "$1"
 	done
@@ -70,7 +70,7 @@ ships() {
 
 @test "a partial line that never ends holds up neither the other stream nor the shipper" {
 	write '1 err P progress' '40 out F a' '80 out F b' '81 out F c' '82 out P last'
-	start add bk-add -F --container log cri
+	start add bk-ship --plain -F --container log cri
 	wait_until 60 has_shape log '1:2 80:1 81:1 82:1'
 }
 
@@ -100,7 +100,7 @@ ships() {
 	    "1 out F $dated" '1 err F noise' "1 out F $dated" '1 err F   at b' "3 out F $dated" '3 err F   at c' \
 	    "3 out F $dated" "3 err F $dated"
 	ships '1:6 1:4 3:2 3:1 3:1' --multiline
-	start add bk-add -F --container --multiline log cri
+	start add bk-ship --plain -F --container --multiline log cri
 	wait_until 60 has_shape log '1:6 1:4 3:2 3:1 3:1'
 }
 

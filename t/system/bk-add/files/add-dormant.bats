@@ -8,7 +8,7 @@ load ../../../lib/shell/lifecycle
 # follow_dormant PATTERN FILE: ships the file, whose only line is 1, until it is dormant.
 follow_dormant() {
 	touch -d '2 hours ago' "$2"
-	start add bk-add -vv -F --match "$1" 'a.%f'
+	start add bk-ship --plain -vv -F 'a.%f' "$1"
 	wait_until 60 has 1
 	wait_until 60 grep -q 'released the log' add.log
 	holds /x.log
@@ -66,7 +66,7 @@ has_released() {
 @test "with --reuse-ledger, a file that wakes continues its ledger" {
 	echo 1 >logs/x.log
 	touch -d '2 hours ago' logs/x.log
-	start add bk-add -vv -F --reuse-ledger --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -vv -F 'a.%f' 'logs/*.log'
 	wait_until 60 has_released 1
 	echo 2 >>logs/x.log
 	wait_until 60 has 2
@@ -78,7 +78,7 @@ has_released() {
 		echo "$n" >"logs/old$n-file"
 	done
 	touch -d '2 hours ago' logs/*
-	start add prlimit --nofile=100 bk-add -vv -F --match 'logs/*' 'a.%f'
+	start add prlimit --nofile=100 bk-ship --plain -vv -F 'a.%f' 'logs/*'
 	wait_until 120 has_released 60
 	suspend_process b1
 	touch a{1..5}
@@ -107,7 +107,7 @@ has_released() {
 	resume 'logs/*'
 	echo 3 >logs/weekend
 	echo 4 >logs/Mon
-	run -1 bk-add --resume --match 'logs/*' 'a.%f'
+	run -1 bk-ship --plain 'a.%f' 'logs/*'
 	[[ $output == *'weekend: lines may be missing'* && $output != *Mon* ]]
 	has 4
 }
@@ -117,7 +117,7 @@ has_released() {
 	prepare_skips
 	for n in {1..16}; do
 		echo "$n" >"logs/${days[n % 7]}"
-		run -0 "${skipping[@]}" bk-add --resume --match 'logs/*' 'a.%f'
+		run -0 "${skipping[@]}" bk-ship --plain 'a.%f' 'logs/*'
 		[ -z "$output" ]
 		skip_time 86400
 	done
@@ -137,7 +137,7 @@ count_ledgers() {
 	echo 1 >logs/old.log
 	touch -d '30 days ago' logs/old.log
 	echo 2 >logs/x.log
-	start add bk-add -v -F --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -v -F 'a.%f' 'logs/*.log'
 	wait_until 60 has 2
 	wait_until 60 has_released 1
 	# A renewal for the old file would be due before the one for this rotation.
@@ -149,7 +149,7 @@ count_ledgers() {
 @test "a rotation without a line neither revives a deleted log nor waits for another writer" {
 	echo 1 | tee logs/{deleted,locked}.log
 	touch -d '2 hours ago' logs/*
-	start add bk-add -v -F --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -v -F 'a.%f' 'logs/*.log'
 	wait_until 60 has_released 2
 	bk-ledger delete -y a.deleted.log
 	mkfifo input
@@ -165,13 +165,13 @@ count_ledgers() {
 	echo 1 >logs/Mon
 	touch -d '2 hours ago' logs/Mon
 	prepare_skips
-	start add "${skipping[@]}" bk-add -v -F --match 'logs/*' 'a.%f'
+	start add "${skipping[@]}" bk-ship --plain -v -F 'a.%f' 'logs/*'
 	wait_until 60 has_released 1
 	skip_time $((4 * 86400)) "${pid[add]}"
 	wait_until 60 has_more_ledgers a.Mon 1
 	stop add
 	echo 2 >logs/Mon
-	run -0 "${skipping[@]}" bk-add --resume --match 'logs/*' 'a.%f'
+	run -0 "${skipping[@]}" bk-ship --plain 'a.%f' 'logs/*'
 	[[ $output != *missing* ]]
 	has 2
 }

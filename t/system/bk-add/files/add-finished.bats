@@ -27,7 +27,7 @@ state_is() {
 # kill_shipper LOG ARGUMENT...: kills a shipper that has stored its file, while the process
 # "reader" follows the log.
 kill_shipper() {
-	start add bk-add -F "${@:2}"
+	start add bk-ship --plain -F "${@:2}"
 	wait_until 60 has_lines "$1"
 	start reader bk-read -f "$1"
 	wait_until 60 grep -qx 3 reader.out
@@ -47,9 +47,9 @@ is_finished() {
 	for option in --wait --history --reuse-ledger; do
 		kill_shipper "log$option" "$option" "log$option" app.log
 		bk-ledger list -o '%l\n' >ledgers
-		bk-add -n --resume "log$option" app.log
+		bk-ship --plain -n "log$option" app.log
 		state_is "log$option" writing
-		run -0 bk-add --resume "$option" "log$option" app.log
+		run -0 bk-ship --plain "$option" "log$option" app.log
 		[ -z "$output" ]
 		is_finished "log$option"
 		bk-ledger list -o '%l\n' | cmp - ledgers
@@ -59,14 +59,14 @@ is_finished() {
 @test "a log whose ledger is already closed is ended too" {
 	kill_shipper log log app.log
 	bk-ledger recover log
-	bk-add --resume log app.log
+	bk-ship --plain log app.log
 	is_finished log
 }
 
 # bats test_tags=store:local
 @test "a parked ledger stays parked when its log is ended" {
 	local n
-	bk-add --resume --reuse-ledger log app.log
+	bk-ship --plain log app.log
 	bk-ledger list >ledgers
 	# The first request of a writer that has the lock precedes its claim of the ledger.
 	for n in {1..9}; do
@@ -77,11 +77,11 @@ is_finished() {
 	state_is log writing
 	start reader bk-read -f log
 	wait_until 60 grep -qx 3 reader.out
-	bk-add --resume --reuse-ledger log app.log
+	bk-ship --plain log app.log
 	is_finished log
 	bk-ledger list | cmp - ledgers
 	echo 4 >>app.log
-	bk-add --resume --reuse-ledger log app.log
+	bk-ship --plain log app.log
 	[ "$(bk-read -o '%l\n' log | uniq -c | awk '{print $1}')" = 4 ]
 }
 
@@ -93,24 +93,24 @@ is_finished() {
 		set -- --match "${change%% *}/*.log" "${change%% *}.%f"
 		kill_shipper "${change%% *}.app.log" "$@"
 		(cd "${change%% *}" && $change && echo other >other.log)
-		bk-add -n --resume "$@"
+		bk-ship --plain -n "$@"
 		state_is "${change%% *}.app.log" writing
-		bk-add --resume "$@"
+		bk-ship --plain "$@"
 		is_finished "${change%% *}.app.log"
 	done
 }
 
 @test "a run leaves the log of a live writer alone, even if its file is gone" {
-	bk-add --resume --match '*.log' 'a.%f'
+	bk-ship --plain 'a.%f' '*.log'
 	mkfifo input
 	exec 7<>input
 	start add bk-add a.app.log input 7>&-
 	echo 4 >&7
 	wait_until 60 sh -c 'bk-read a.app.log | grep -qx 4'
-	run -75 bk-add --resume --match '*.log' 'a.%f'
+	run -75 bk-ship --plain 'a.%f' '*.log'
 	rm app.log
 	echo other >other.log
-	bk-add --resume --match '*.log' 'a.%f'
+	bk-ship --plain 'a.%f' '*.log'
 	state_is a.app.log writing
 	echo 5 >&7
 	exec 7>&-

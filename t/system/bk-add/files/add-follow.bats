@@ -17,7 +17,7 @@ setup() {
 
 # resume [OPTION...]: runs bk-add --resume, which must succeed without a warning.
 resume() {
-	run -0 bk-add --resume "$@" log "$file"
+	run -0 bk-ship --plain "$@" log "$file"
 	[ -z "$output" ]
 }
 
@@ -58,11 +58,11 @@ head_hash() {
 	resume
 	has 2
 	printf '\n4\n' >>"$file"
-	(cd logs && bk-add --resume log app.log)
+	(cd logs && bk-ship --plain log app.log)
 	has 4
 	echo 5 >>"$file"
 	ln -s logs link
-	bk-add --resume log link/app.log
+	bk-ship --plain log link/app.log
 	resume
 	has 5
 }
@@ -72,12 +72,12 @@ head_hash() {
 	for content in 'only' $'1\nlast'; do
 		printf %s "$content" >"$file"
 		touch -d '1 hour ago' "$file"
-		run -0 bk-add --resume "log${#content}" "$file"
+		run -0 bk-ship --plain "log${#content}" "$file"
 		[[ $output = *'withholding the last line (4 bytes)'* ]]
-		run -0 bk-add --resume -n "log${#content}" "$file"
+		run -0 bk-ship --plain -n "log${#content}" "$file"
 		[[ $output = *'withholding the last line (4 bytes)'* ]]
 	done
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 grep -q withholding w.log
 	echo >>"$file"
 	wait_until 60 sh -c 'bk-read log | grep -qx last'
@@ -88,9 +88,9 @@ head_hash() {
 	truncate -s 100G "$file"
 	echo 3 >>"$file"
 	truncate -s 200G "$file"
-	run -0 bk-add --resume -n log "$file"
+	run -0 bk-ship --plain -n log "$file"
 	[ "${output#bytes }" -lt 100000 ]
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'skipping a hole'* ]]
 	has 3
 	echo 4 | dd of="$file" oflag=seek_bytes seek=$((100 * 2 ** 30 + 2)) conv=notrunc
@@ -104,7 +104,7 @@ head_hash() {
 	resume
 	prints_nothing bk-read log
 	(head -c 20M /dev/zero && echo 1 && head -c 20M /dev/zero && echo 2) | gzip -1 >logs/holes.gz
-	bk-add --resume log logs/holes.gz
+	bk-ship --plain log logs/holes.gz
 	has 2
 }
 
@@ -153,7 +153,7 @@ head_hash() {
 	resume
 	# The inode, the first line and the length stay the same.
 	printf 'header\n3\n4\n' >"$file"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'lines may be missing from the log'*'byte 11 '* ]]
 	resume
 	[ "$(bk-read log | xargs)" = 'header 1 2 header 3 4' ]
@@ -161,7 +161,7 @@ head_hash() {
 
 @test "the last stored line tells apart two files with the same header" {
 	echo header >"$file"
-	start w bk-add -T -F log "$file"
+	start w bk-ship --plain -T -F log "$file"
 	wait_until 60 test -s w.out
 	echo 1 >>"$file"
 	wait_until 60 grep -q 1 w.out
@@ -188,14 +188,14 @@ head_hash() {
 	mkdir old
 	rotate create "olddir $dir/old"
 	repeat 7
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	resume
 	has_repeated 22
 }
 
 @test "-F notices a truncation even if identical lines refill the file" {
 	repeat 3
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has_repeated 3
 	suspend_process w
 	repeat 1
@@ -226,7 +226,7 @@ head_hash() {
 	echo 4 >>"$file"
 	rotate copytruncate
 	echo 5 >>"$file"
-	bk-add --resume log logs/../logs/app.log
+	bk-ship --plain log logs/../logs/app.log
 	has 5
 }
 
@@ -253,14 +253,14 @@ head_hash() {
 @test "a log keeps the positions of all its files in a limited number of keys" {
 	for day in {1..68}; do
 		echo "$day" >"logs/day$day"
-		bk-add --resume log "logs/day$day"
+		bk-ship --plain log "logs/day$day"
 	done
 	last=$(bk-ledger list -o '%l\n' log | tail -n 1)
 	[ "$(bk-ledger show "$last" | awk '$2 ~ /^bk.file./' | wc -l)" -eq 65 ]
 	bk-ledger truncate -y --count 1 log
 	echo 69 >>logs/day1
 	for day in 67 2 1 1 3; do
-		bk-add --resume log "logs/day$day"
+		bk-ship --plain log "logs/day$day"
 	done
 	[ "$(bk-read log | xargs)" = '68 69' ]
 }
@@ -272,12 +272,12 @@ head_hash() {
 	echo lost >>"$file"
 	rm "$file"
 	echo 3 >"$file"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'may be missing'*'at byte 4 '* ]]
 	resume
 	mv "$file" "$file.3"
 	echo 4 >"$file.1"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'deleted before they were read: 1' ]]
 	resume
 	has 4
@@ -306,11 +306,11 @@ head_hash() {
 	resume
 	sed -i 3d "$file"
 	echo 5 >>"$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'shortened or edited; continuing at byte 6,'* ]]
 	has 5
 	sed -i s/1/one/ "$file"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'or repeated'*edited*'from the beginning' ]]
 	resume
 	[ "$(bk-read log | xargs)" = '1 2 3 4 5 one 2 4 5' ]
@@ -335,7 +335,7 @@ head_hash() {
 	seq 2 >"$file"
 	seq 2 >logs/second.log
 	resume
-	bk-add --resume log logs/second.log
+	bk-ship --plain log logs/second.log
 	bk-add -m other log
 	echo 3 >>"$file"
 	resume
@@ -344,7 +344,7 @@ head_hash() {
 	bk-ledger truncate -y --count 1 log
 	echo 4 | tee -a "$file" >>logs/second.log
 	resume
-	bk-add --resume log logs/second.log
+	bk-ship --plain log logs/second.log
 	[ "$(bk-read log | xargs)" = 'other 4 4' ]
 }
 
@@ -356,9 +356,9 @@ head_hash() {
 	printf 'c--' >>"$file"
 	resume --seal key -d --
 	[ "$(bk-read --seal key log | xargs)" = 'secret b c' ]
-	bk-add --resume --seal key2 -d -- log2 "$file"
-	bk-add --resume -d -- plain "$file"
-	bk-add --resume -d -- plain2 "$file"
+	bk-ship --plain --seal key2 -d -- log2 "$file"
+	bk-ship --plain -d -- plain "$file"
+	bk-ship --plain -d -- plain2 "$file"
 	[ "$(head_hash plain)" = "$(head_hash plain2)" ]
 	for name in log log2 plain; do
 		head_hash $name
@@ -372,7 +372,7 @@ head_hash() {
 		head -c 6000000 /dev/zero | tr '\0' x
 		printf '\n2\n'
 	} >"$file"
-	run -0 bk-add --resume other "$file"
+	run -0 bk-ship --plain other "$file"
 	[[ $output = *'the line at byte 2 exceeds'* ]]
 	[ "$(bk-read -o '%S ' other)" = '1 5242748 757252 1 ' ]
 	resume --split
@@ -383,21 +383,21 @@ head_hash() {
 
 @test "options and files that cannot be resumed are refused" {
 	for option in -r -w --raw --skip-empty --unacked=rest; do
-		run -64 bk-add -F "$option" log "$file"
+		run -64 bk-ship --plain -F "$option" log "$file"
 	done
-	run -64 bk-add -F log
-	run -64 bk-add -F log -
-	run -64 bk-add --resume log "$file" "$file"
-	run -64 bk-add --resume 7 "$file"
-	run -66 bk-add --resume log "$file"
+	run -64 bk-ship --plain -F log
+	run -64 bk-ship --plain -F log -
+	run -64 bk-ship --plain log "$file" "$file"
+	run -64 bk-ship --plain 7 "$file"
+	run -66 bk-ship --plain log "$file"
 	mkfifo "$file"
-	run -66 bk-add -F log "$file"
+	run -66 bk-ship --plain -F log "$file"
 	[[ $output = *'not a regular file' ]]
 	run -66 bk-read log
 }
 
 @test "-F waits for the file and reads late writes to the renamed file" {
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 grep -q 'does not exist yet' w.log
 	exec 7>>"$file"
 	echo 1 >&7
@@ -419,7 +419,7 @@ head_hash() {
 # bats test_tags=store:zk
 @test "a rotation during an outage of ZooKeeper does not stop the lines of the renamed file" {
 	echo 1 >"$file"
-	start w bk-add -vv -F -T log "$file"
+	start w bk-ship --plain -vv -F -T log "$file"
 	wait_until 60 grep -qx 1 w.out
 	kill -STOP "$ZK_PID"
 	mv "$file"{,.1}
@@ -434,7 +434,7 @@ head_hash() {
 @test "-F follows copytruncate even if the application does not append" {
 	exec 7>"$file"
 	seq 2000 >&7
-	start w bk-add -F log "$file" 7>&-
+	start w bk-ship --plain -F log "$file" 7>&-
 	wait_until 60 has 2000
 	suspend_process w
 	echo 2001 >&7
@@ -451,11 +451,11 @@ head_hash() {
 
 @test "a second -F takes over where the first one was killed" {
 	seq 3 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 3
-	start standby bk-add -F log "$file"
+	start standby bk-ship --plain -F log "$file"
 	wait_until 60 grep -q waiting standby.log
-	run -75 bk-add --resume log "$file"
+	run -75 bk-ship --plain log "$file"
 	seq 4 6 >>"$file"
 	stop w KILL
 	wait_until 60 has 6
@@ -464,7 +464,7 @@ head_hash() {
 # bats test_tags=slow
 @test "-F keeps rotated files open through an outage" {
 	echo 1 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 1
 	stop b1 KILL
 	echo 2 >>"$file"
@@ -483,7 +483,7 @@ head_hash() {
 	: >"$file"
 	resume
 	for ((round = 0; round < 30; round++)); do
-		start w bk-add -F --roll-size 20k log "$file"
+		start w bk-ship --plain -F --roll-size 20k log "$file"
 		for _ in 1 2 3; do
 			seq $((n + 1)) $((n += RANDOM % 3000 + 1)) >>"$file"
 			# The pause only varies the moment of the kill.

@@ -21,7 +21,7 @@ limited() (
 		echo live >"logs/$i-site.log"
 	done
 	touch -d yesterday logs/*.xz
-	limited bk-add --resume --history --window 100 --match 'logs/*site.log' 'a.%f'
+	limited bk-ship --plain --window 100 'a.%f' 'logs/*site.log'
 	[ "$(bk-read --match 'a.*' | wc -l)" -eq $((150 * 301)) ]
 }
 
@@ -31,7 +31,7 @@ limited() (
 		seq 100001 100010 | xz --lzma2=preset=0,dict=192M
 	} | older app.log.1.xz 1
 	echo 100011 >"$file"
-	run -71 limited bk-add --resume --history log "$file"
+	run -71 limited bk-ship --plain log "$file"
 	[[ $output = *'app.log.1.xz: not enough memory'* && $output != *corrupt* ]]
 	resume --history
 	has 100011
@@ -44,7 +44,7 @@ limited() (
 	xz --lzma2=preset=0,dict=192M <"$file" >"$file.1.xz"
 	rm "$file"
 	seq 21 30 >"$file"
-	run -71 limited bk-add --resume log "$file"
+	run -71 limited bk-ship --plain log "$file"
 	resume
 	has 30
 }

@@ -15,7 +15,7 @@ on_terminal() {
 # bats test_tags=quick
 @test "--history stores files of every format once, oldest first, even after they expire" {
 	make_history 100
-	run -0 bk-add -n --resume --history log "$file"
+	run -0 bk-ship --plain -n log "$file"
 	[ "$output" = "bytes $(seq 600 | wc -c)" ]
 	resume --history
 	has 600
@@ -26,7 +26,7 @@ on_terminal() {
 	rotate create compress
 	echo new >>"$file"
 	resume --history
-	bk-add --resume log "$file.4.xz"
+	bk-ship --plain log "$file.4.xz"
 	[ "$(bk-read log)" = new ]
 }
 
@@ -53,25 +53,25 @@ on_terminal() {
 	make_history 100
 	touch -d '1 hour ago' "$file"
 	for name in "$file".{5.bz2,4.xz,3.zst,2.gz,1} "$file"; do
-		bk-add --resume log "$name"
+		bk-ship --plain log "$name"
 	done
 	has 600
 	mv "$file.1" "$file.6"
 	gzip "$file.6"
-	bk-add --resume log "$file.6.gz"
+	bk-ship --plain log "$file.6.gz"
 	resume --history
 	has 600
 }
 
 @test "a first run on a terminal says how many older files it leaves out" {
 	make_history 10
-	run -0 on_terminal "bk-add --resume log $file"
+	run -0 on_terminal "bk-ship --plain log $file"
 	[[ $output = *'leaving out 5 older files; --history'* ]]
-	run -0 on_terminal "bk-add --resume log $file"
+	run -0 on_terminal "bk-ship --plain log $file"
 	[[ $output != *leaving* ]]
-	run -0 on_terminal "bk-add --resume --match '$file*' 'a.%f'"
+	run -0 on_terminal "bk-ship --plain 'a.%f' '$file*'"
 	[[ $output = *'leaving out 5 older files; --history'* ]]
-	run -0 on_terminal "bk-add --resume --history --match '$file*' 'a.%f'"
+	run -0 on_terminal "bk-ship --plain 'a.%f' '$file*'"
 	[[ $output != *leaving* ]]
 	bk-read --match 'a.*' | cmp - <(seq 51 60; seq 50)
 }
@@ -84,7 +84,7 @@ on_terminal() {
 	seq 6 | older 2020-01-01.log.gz 3 gzip
 	echo secret | older app.log.6 9
 	for _ in 1 2; do
-		run -0 bk-add --resume --history --match 'logs/*.log' --exclude '*.6' 'a.%f'
+		run -0 bk-ship --plain --exclude '*.6' 'a.%f' 'logs/*.log'
 		[ -z "$output" ]
 	done
 	bk-read a.app.log | cmp - <(seq 60)
@@ -104,7 +104,7 @@ on_terminal() {
 	touch -d yesterday logs/down.*
 	for name in down up dated european; do
 		echo 4 >logs/$name
-		bk-add --resume --history $name logs/$name 2>>warnings
+		bk-ship --plain $name logs/$name 2>>warnings
 		bk-read $name | cmp - <(seq 4)
 	done
 	[[ $(<warnings) = *'/up: storing the lowest number first'* ]]
@@ -121,12 +121,12 @@ on_terminal() {
 	ln "$file.1" "$file.7"
 	bzip2 </dev/null >"$file.4.bz2"
 	cp same "$file"
-	bk-add --resume log "$file.3.gz"
+	bk-ship --plain log "$file.3.gz"
 	resume --history
 	[ "$(bk-read log | wc -l)" -eq 4000 ]
 	seq 5000 | older copied.1 1
 	seq 6000 >logs/copied
-	bk-add --resume --history copied logs/copied
+	bk-ship --plain copied logs/copied
 	bk-read copied | cmp - <(seq 6000)
 }
 
@@ -135,7 +135,7 @@ on_terminal() {
 	printf '\x04\x22\x4d\x18' | older app.log.2.lz4 2
 	seq 3 4 | xz | head -c -4 | older app.log.1.xz 1
 	echo 5 >"$file"
-	run -1 bk-add --resume --history log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'2.lz4: this older file is not stored'*'1.xz: '*'corrupt or incomplete'* ]]
 	has 5
 	rm "$file.2.lz4"
@@ -149,7 +149,7 @@ on_terminal() {
 	echo 1 >"$file"
 	echo 2 | older app.1.log 1
 	echo 3 | older old/app.log.1.gz 2 gzip
-	run -0 bk-add --resume --history log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'1 older file that may belong to another program'*app.1.log* ]]
 	resume --history
 	has 1
@@ -162,9 +162,9 @@ on_terminal() {
 	echo 1 | older app.log.2 2
 	echo 2 >"$file"
 	echo 3 | older app.log.old 1
-	run -0 bk-add --resume --history log "$file"
-	[[ $output = *"app.log.old; to store one, run 'bk-add --resume LOG FILE'" ]]
-	bk-add --resume log "$file.old"
+	run -0 bk-ship --plain log "$file"
+	[[ $output = *"app.log.old; to store one, run 'bk-ship --plain LOG FILE'" ]]
+	bk-ship --plain log "$file.old"
 	resume --history --rotated "$file.*"
 	has 3
 }
@@ -186,13 +186,13 @@ renumber() {
 	local last
 	echo 4 | older app-1.log.gz 2 gzip
 	echo 1 >"$file"
-	run -0 bk-add --resume --history log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'leaving out 1 older file'* ]]
-	bk-add --resume --history --match 'logs/*.log' 'a.%f'
+	bk-ship --plain 'a.%f' 'logs/*.log'
 	for last in 2 3; do
 		renumber $last
 		resume --history
-		bk-add --resume --history --match 'logs/*.log' 'a.%f'
+		bk-ship --plain 'a.%f' 'logs/*.log'
 		bk-read --match 'a.*' | cmp - <(seq $last)
 		has $last
 	done
@@ -205,11 +205,11 @@ renumber() {
 	echo old | older app-1.log.gz 2 gzip
 	printf '\x04\x22\x4d\x18' | older app.log.1.lz4 3
 	echo 1 >"$file"
-	run -1 bk-add --resume --history log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'leaving out 1 older file'* ]]
 	renumber 2
 	rm "$file.1.lz4"
-	bk-add --resume --history log "$file"
+	bk-ship --plain log "$file"
 	renumber 3
 	resume --history
 	has 3
@@ -222,7 +222,7 @@ renumber() {
 	resume
 	renumber 2
 	resume
-	run -0 bk-add --resume --history log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'leaving out 1 older file'*app.log.old* ]]
 	echo 4 | older app-8.log.gz 8 gzip
 	resume --history
@@ -242,7 +242,7 @@ renumber() {
 @test "an incomplete listing is reported, but a dangling link is ignored" {
 	make_history 10
 	ln -s app.log.6 "$file.6"
-	run -1 bk-add --resume --history --rotated "$file.*" log "$file"
+	run -1 bk-ship --plain --rotated "$file.*" log "$file"
 	[[ $output = *'cannot list all older files'* ]]
 	rm "$file.6"
 	ln -s missing "$file.6"
@@ -251,7 +251,7 @@ renumber() {
 }
 
 @test "a directory that does not exist yet is not an incomplete listing" {
-	start add bk-add -F --history --rotated missing/old log later/app.log
+	start add bk-ship --plain -F --rotated missing/old log later/app.log
 	wait_until 60 test -s add.log
 	mkdir later
 	echo 1 >later/app.log
@@ -261,7 +261,7 @@ renumber() {
 
 @test "-F continues with new lines, including those of the newest imported file" {
 	make_history 10
-	start add bk-add -F --history log "$file"
+	start add bk-ship --plain -F log "$file"
 	wait_until 60 has 60
 	echo 61 >>"$file.1"
 	wait_until 60 has 61
@@ -322,7 +322,7 @@ renumber() {
 @test "a run that takes the log over continues the import" {
 	make_history 1000
 	start_import 1100 --resume
-	bk-add --resume --history --fence log "$file"
+	bk-ship --plain --fence log "$file"
 	stop add KILL
 	has 6000
 }
@@ -333,7 +333,7 @@ renumber() {
 	for end in finish_import 'stop add KILL'; do
 		log_name=${end%% *}
 		start_import 1100 --resume
-		start waiting bk-add --resume --history --wait "$log_name" "$file"
+		start waiting bk-ship --plain --wait "$log_name" "$file"
 		wait_until 60 grep -q "$log_name: waiting: locked" "$dir/waiting.log"
 		$end
 		await waiting
@@ -380,7 +380,7 @@ renumber() {
 		stop add KILL
 		mv all/$step all/$((step + 1))
 	done
-	bk-add --resume --history --match 'all/*/*.log' a.%f
+	bk-ship --plain a.%f 'all/*/*.log'
 	bk-read --match 'a.*' | cmp - <(seq 6000)
 }
 
@@ -409,8 +409,8 @@ has_records() {
 	print_day web 3 1 >logs/web.log
 	print_day db 7 1 >logs/db.log
 	# The history of this file follows newer lines.
-	bk-add --resume --line-time --multiline app.%h.%f logs/db.log
-	start add bk-add -F --history --line-time --multiline --match 'logs/*.log' app.%h.%f
+	bk-ship --plain --line-time --multiline app.%h.%f logs/db.log
+	start add bk-ship --plain -F --line-time --multiline app.%h.%f 'logs/*.log'
 	wait_until 120 has_records 90
 	day=$(date -d 'last tuesday' +%F)
 	bk-read --match 'app.*' --merge --since 'last tuesday 02:00' --until 'last tuesday 02:10' |
@@ -426,7 +426,7 @@ has_records() {
 	local tool
 	for tool in xz bzip2; do
 		(seq 30000 | $tool -1 && seq 30001 30010 | $tool -1) >logs/$tool
-		bk-add --resume $tool logs/$tool
+		bk-ship --plain $tool logs/$tool
 		bk-read $tool | cmp - <(seq 30010)
 	done
 }
@@ -435,7 +435,7 @@ has_records() {
 	seq 3 >"$file"
 	XZ_OPT=-0 tar cJf logs/one.txz "$file"
 	tar cjf logs/two.tbz "$file"
-	run -1 bk-add --resume --match 'logs/*' a.%f
+	run -1 bk-ship --plain a.%f 'logs/*'
 	[ "$(grep -c 'not stored: it is a tar archive' <<<"$output")" -eq 2 ]
 	bk-read --match 'a.*' | cmp - "$file"
 }
@@ -449,14 +449,14 @@ has_records() {
 	run -0 bk-add --raw plain data.gz
 	[ -z "$output" ]
 	printf '\x04\x22\x4d\x18\n' >"$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'app.log: splitting compressed data'* ]]
 }
 
 @test "--history is refused without a file to ship" {
 	run -64 bk-add --history log "$file"
-	run -64 bk-add --history --resume --journal log
-	run -66 bk-add --history --resume log "$file"
+	run -64 bk-journal log
+	run -66 bk-ship --plain log "$file"
 }
 
 metadata_bytes() {
@@ -475,7 +475,7 @@ metadata_bytes() {
 	done
 	(($(metadata_bytes) - before < 10 * 2000))
 	for i in 1 40 68 69 100; do
-		bk-add --resume log "$file.$i.gz"
+		bk-ship --plain log "$file.$i.gz"
 	done
 	has 213
 }
@@ -504,7 +504,7 @@ compress_anew() {
 }
 
 @test "the files behind a link are stored in order, and not again once they are compressed" {
-	local i ship=(bk-add --resume --history --match 'links/*.log' 'a.%f')
+	local i ship=(bk-ship --plain 'a.%f' 'links/*.log')
 	mkdir links
 	ln -s "$PWD/logs/0.log" links/web-5d8f7c9b6-x2k4q_shop_web.log
 	for i in 1 2 3 4; do
@@ -552,7 +552,7 @@ many_files() {
 	many_files
 	for i in 1 2; do
 		echo $((409 + 2 * i)) >>"$file"
-		start add bk-add -F --history log "$file"
+		start add bk-ship --plain -F log "$file"
 		wait_until 60 has $((409 + 2 * i))
 		mv "$file" "$file-195${i}0101"
 		compress_anew logs/app.log-19$i*

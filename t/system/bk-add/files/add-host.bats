@@ -21,16 +21,16 @@ copy_volume() {
 	bk-add --host web1.example -m one 'app.%h'
 	[ "$(bk-read app.web1.example)" = one ]
 	echo two >logs/x.log
-	bk-add --host web1.example --resume --match 'logs/*' '%h.%f'
+	bk-ship --plain --host web1.example '%h.%f' 'logs/*'
 	[ "$(bk-read web1_example.x.log)" = two ]
 }
 
 @test "a machine with a new host name continues under the name that --host gives" {
 	seq 3 >logs/x.log
-	on_sample bk-add --resume a.x logs/x.log
+	on_sample bk-ship --plain a.x logs/x.log
 	copy_volume
 	seq 4 6 >>logs/x.log
-	prints_nothing bk-add --host sample --resume a.x logs/x.log
+	prints_nothing bk-ship --plain --host sample a.x logs/x.log
 	has 6
 }
 
@@ -41,7 +41,7 @@ copy_volume() {
 		for name in one two; do
 			echo "$name $round" >>"$name/x.log"
 			ln -sfn "$name" volume
-			prints_nothing bk-add --host "$name" --resume shared volume/x.log
+			prints_nothing bk-ship --plain --host "$name" shared volume/x.log
 		done
 	done
 	[ "$(bk-read shared | xargs)" = 'one 1 two 1 one 2 two 2' ]

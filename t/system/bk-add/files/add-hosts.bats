@@ -37,7 +37,7 @@ is_reported() {
 @test "%h and %f in a log name stand for the host and the file" {
 	echo piped | bk-add 'a.%h'
 	has "a.$HOSTNAME" piped
-	bk-add --resume 'b.%h.%f' "$dir/one.log"
+	bk-ship --plain 'b.%h.%f' "$dir/one.log"
 	has "b.${HOSTNAME//./_}.one.log" one
 	run -64 bk-add -m text 'a.%f'
 	run -64 bk-add -m text 'a.%x'
@@ -61,7 +61,7 @@ is_reported() {
 	echo line | tee b.c >c
 	for host in a a.b a_b; do
 		unshare --uts sh -c 'printf %s "$1" >/proc/sys/kernel/hostname
-		    bk-add --resume --match "*c" %h.%f' sh "$host"
+		    bk-ship --plain %h.%f "*c"' sh "$host"
 	done
 	[ "$(bk-read --match '*' -o '%n\n' | sort -u | wc -l)" = 6 ]
 	has a_b.c line
@@ -69,11 +69,11 @@ is_reported() {
 
 # bats test_tags=store:local
 @test "status reports a shipper that waits for another, and its fix works" {
-	start first bk-add -F app one.log
+	start first bk-ship --plain -F app one.log
 	wait_until 60 has app one
 	start job impatient bk-add --wait -m job app
 	wait_until 60 grep -q waiting job.log
-	start second impatient bk-add -F app "it's two.log"
+	start second impatient bk-ship --plain -F app "it's two.log"
 	wait_until 60 is_reported
 	[[ $(shippers .problem) = "process ${pid[second]} on "*" log app, which process ${pid[first]} on "*writing ]]
 	[ "$(shippers .check)" = shippers ]
@@ -100,9 +100,9 @@ is_reported() {
 
 # bats test_tags=store:local
 @test "status names the unit of a waiting shipper, until the shipper gets the log" {
-	start first bk-add -F app one.log
+	start first bk-ship --plain -F app one.log
 	wait_until 60 has app one
-	BK_ADD_INSTANCE=app start second impatient bk-add -F app "it's two.log"
+	BK_ADD_INSTANCE=app start second impatient bk-ship --plain -F app "it's two.log"
 	wait_until 60 is_reported
 	[ "$(shippers .fix)" = 'systemctl disable --now bk-add@app && systemctl enable --now bk-ship@app' ]
 	stop first
@@ -111,9 +111,9 @@ is_reported() {
 }
 
 @test "a handover between two shippers is no problem" {
-	start first bk-add -F app one.log
+	start first bk-ship --plain -F app one.log
 	wait_until 60 has app one
-	start second bk-add -F app one.log
+	start second bk-ship --plain -F app one.log
 	wait_until 60 grep -q waiting second.log
 	run -1 is_reported
 }

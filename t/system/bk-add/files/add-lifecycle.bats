@@ -15,7 +15,7 @@ has_expired() {
 	echo 1 >logs/x.log
 	echo 2 >logs/y.log
 	touch -d '2 hours ago' logs/*
-	start add bk-add -F --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*.log'
 	wait_until 60 has 2
 	bk-add --wait=60s -m 3 a.x.log
 	bk-add --wait=60s -m 4 a.y.log
@@ -39,7 +39,7 @@ has_expired() {
 	touch -d '2 hours ago' logs/x.log
 	resume 'logs/*'
 	bk-ledger list -o '%l\n' >before
-	start add bk-add -v -F --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -v -F 'a.%f' 'logs/*'
 	wait_until 60 grep -q 'released the log' add.log
 	bk-ledger list -o '%l\n' | cmp - before
 	echo 2 >>logs/x.log
@@ -51,9 +51,9 @@ has_expired() {
 	touch -d '5 days ago' logs/Mon.log
 	resume 'logs/*'
 	echo 2 >logs/Mon.log
-	run -0 bk-add --resume -n --match 'logs/*' 'a.%f'
+	run -0 bk-ship --plain -n 'a.%f' 'logs/*'
 	[ "$output" = 'bytes 2' ]
-	LD_PRELOAD=$(clock_preload) FAKETIME=+8d run -1 bk-add --resume -n --match 'logs/*' 'a.%f'
+	LD_PRELOAD=$(clock_preload) FAKETIME=+8d run -1 bk-ship --plain -n 'a.%f' 'logs/*'
 	[[ $output = *'may be missing'* ]]
 }
 
@@ -87,7 +87,7 @@ has_expired() {
 		: >logs/x.log
 		gzip "logs/x.log.$n"
 	done
-	run -1 bk-add --resume --match 'logs/*.log' 'a.%f'
+	run -1 bk-ship --plain 'a.%f' 'logs/*.log'
 	[[ $output = *'may be missing'* ]]
 }
 
@@ -99,7 +99,7 @@ start_outage_on_small_disk() {
 	disk=/proc/${pid[disk]}/root$dir/logs
 	echo 1 >"$disk/x"
 	start add nsenter --preserve-credentials -U -m -t "${pid[disk]}" \
-	    bk-add -vv -F --window 100 a.x "$dir/logs/x"
+	    bk-ship --plain -vv -F --window 100 a.x "$dir/logs/x"
 	wait_until 60 has 1
 	stop b1
 	echo 2 >>"$disk/x"
@@ -158,7 +158,7 @@ rotate_to() {
 	bk-add -m 1 a.appended.log
 	wait_until 60 has_expired
 	echo 1 >logs/recent/log
-	bk-add --resume --keep-time 1h --match 'logs/*/log' 'a.%f'
+	bk-ship --plain --keep-time 1h 'a.%f' 'logs/*/log'
 	rm -r logs/{gone,foreign,appended,recent}
 	mv logs/rotated/log{,.1}
 	# A mount point is another directory than the root of the mounted file system.
@@ -166,9 +166,9 @@ rotate_to() {
 	mkdir logs/unmounted
 	mv logs all
 	mkdir logs
-	run -66 bk-add --resume --keep-time 1s --match 'logs/*/log' 'a.%f'
+	run -66 bk-ship --plain --keep-time 1s 'a.%f' 'logs/*/log'
 	mv -T all logs
-	bk-add --resume --keep-time 1s --match 'logs/*/log' 'a.%f' -n
+	bk-ship --plain --keep-time 1s 'a.%f' -n 'logs/*/log'
 	has_logs a.{appended,foreign,gone,recent,rotated,stays,unmounted}.log
 	resume 'logs/*/log' --keep-time 1s
 	has_logs a.{appended,foreign,recent,rotated,stays,unmounted}.log
@@ -180,7 +180,7 @@ rotate_to() {
 	echo 1 | tee logs/{x,y}
 	touch -d '2 hours ago' logs/*
 	prepare_skips
-	start add "${skipping[@]}" bk-add -vv -F -T --keep-time 1s --match 'logs/*' 'a.%f'
+	start add "${skipping[@]}" bk-ship --plain -vv -F -T --keep-time 1s 'a.%f' 'logs/*'
 	wait_until 60 sh -c '[ "$(wc -l <add.out)" = 2 ]'
 	wait_until 60 has_expired
 	rm logs/x
@@ -217,7 +217,7 @@ rotate_to() {
 @test "-F follows a renamed directory, also back and after a kill" {
 	mkdir logs/p
 	echo 1 >logs/p/log
-	start add bk-add -F --match 'logs/*/log' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*/log'
 	wait_until 60 has 1
 	mv logs/{p,q}
 	wait_until 60 sh -c 'bk-ledger list | grep -q a.q.log'
@@ -258,7 +258,7 @@ rotate_to() {
 	seq 10 1<>logs/x
 	resume 'logs/*'
 	has 10
-	start add bk-add -F --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*'
 	for n in 1000 2999 3000; do
 		seq "$n" 1<>logs/x
 		wait_until 60 has "$n"
@@ -278,7 +278,7 @@ rotate_to() {
 @test "a new host name continues in a compressed file, or warns if that is gone" {
 	ship_on() {
 		unshare --user --map-root-user --uts sh -c \
-		    'hostname "$0" && exec bk-add --resume a.x logs/x' "$1"
+		    'hostname "$0" && exec bk-ship --plain a.x logs/x' "$1"
 	}
 	seq 2 >logs/x
 	ship_on first
@@ -318,10 +318,10 @@ rotate_to() {
 @test "an unreadable copy of a dormant file causes a warning" {
 	echo 1 >logs/x
 	touch -d '2 hours ago' logs/x
-	bk-add --resume a.x logs/x
+	bk-ship --plain a.x logs/x
 	printf '\x04\x22\x4d\x18' >logs/x.1.lz4
 	echo 3 >logs/x
-	run -1 bk-add --resume a.x logs/x
+	run -1 bk-ship --plain a.x logs/x
 	[[ $output = *missing* ]]
 }
 
@@ -344,7 +344,7 @@ rotate_to() {
 # on_host NAME ARGUMENT...: resumes under this host name, which must cause no warning.
 on_host() {
 	run -0 unshare --user --map-root-user --uts sh -c \
-	    'hostname "$0" && exec bk-add --resume "$@"' "$@"
+	    'hostname "$0" && exec bk-ship --plain "$@"' "$@"
 	[ -z "$output" ]
 }
 
@@ -377,7 +377,7 @@ on_host() {
 
 @test "with %h, a clone of a host leaves the original's writer alone" {
 	echo 1 >logs/x
-	start add bk-add -F 'a.%h' logs/x
+	start add bk-ship --plain -F 'a.%h' logs/x
 	wait_until 60 has 1
 	suspend_process add
 	echo 2 >>logs/x

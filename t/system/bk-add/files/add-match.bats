@@ -25,7 +25,7 @@ logs() {
 
 # resume PATTERN: ships the matching files once, which must cause no warning.
 resume() {
-	run -0 bk-add --resume --match "$1" 'a.%f'
+	run -0 bk-ship --plain 'a.%f' "$1"
 	[ -z "$output" ]
 }
 
@@ -57,7 +57,7 @@ is_quiet() {
 	mkdir logs/web
 	echo 1 >logs/web/out.log
 	echo other >logs/web/out.txt
-	start add bk-add -F -o '%n %s\n' --match "$dir/logs/*/*.log" 'a.%h.%f'
+	start add bk-ship --plain -F -o '%n %s\n' 'a.%h.%f' "$dir/logs/*/*.log"
 	wait_until 60 has "a.$host.web.out.log" 1
 	mkdir logs/db
 	echo 1 >logs/db/out.log
@@ -71,7 +71,7 @@ is_quiet() {
 }
 
 @test "-F waits for the directory of its pattern" {
-	start add bk-add -F --match 'logs/x/y/*.log' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/x/y/*.log'
 	wait_until 60 grep -q 'no file matches this pattern yet' add.log
 	wait_until 60 holds add eventpoll
 	mkdir -p logs/x/y
@@ -88,10 +88,10 @@ is_quiet() {
 	    a/"$long"{1,2} a/w{,-1,-2}.log a/v{,-1} a.b/c; do
 		echo same >"logs/$name"
 	done
-	run -0 bk-add --resume --match 'logs/*/*' %f
+	run -0 bk-ship --plain %f 'logs/*/*'
 	[ -z "$output" ]
 	[ "$(bk-read --match '*' -o '%n\n' | sort -u | wc -l)" = 17 ]
-	run -0 bk-add --resume --match 'logs/a/[-1]*' %f
+	run -0 bk-ship --plain %f 'logs/a/[-1]*'
 	[ "$(bk-read --match '*' | wc -l)" = 19 ]
 }
 
@@ -124,7 +124,7 @@ is_quiet() {
 	echo 3 >logs/app.log
 	mv logs/app.log logs/app.log.1
 	rm logs/app-20261226.log
-	run -1 bk-add --resume --match 'logs/*.log' 'a.%f'
+	run -1 bk-ship --plain 'a.%f' 'logs/*.log'
 	has a.app.log 1 2 3
 	[ "$(logs)" = a.app.log ]
 }
@@ -132,7 +132,7 @@ is_quiet() {
 # bats test_tags=quick
 @test "a dated file that was created and compressed between two runs is stored once" {
 	echo old | gzip >logs/d-2026-10-31.log.gz
-	run -66 bk-add --resume --match 'logs/*.log' 'a.%f'
+	run -66 bk-ship --plain 'a.%f' 'logs/*.log'
 	echo 1 >logs/d-2026-11-01.log
 	echo a >logs/app.log
 	resume 'logs/*.log'
@@ -142,12 +142,12 @@ is_quiet() {
 	mv logs/app.log logs/app-20261102.log
 	echo c >logs/app.log
 	gzip logs/d-2026-11-0[12].log logs/app-20261102.log
-	run -0 bk-add --resume --match 'logs/*.log' --exclude '*02.log.gz' 'a.%f'
+	run -0 bk-ship --plain --exclude '*02.log.gz' 'a.%f' 'logs/*.log'
 	[ "$(logs)" = 'a.app.log a.d-2026-11-01.log' ]
 	resume 'logs/*.log'
 	has a.d-2026-11-02.log.gz 3
 	echo 4 | gzip >logs/d-2026-11-03.log.gz
-	start add bk-add -F --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*.log'
 	wait_until 60 has a.d-2026-11-03.log.gz 4
 	stop add
 	[ ! -s add.log ]
@@ -182,9 +182,9 @@ is_quiet() {
 	echo 2 >>logs/app.log
 	mv logs/app.log logs/app.log.tmp
 	echo busy >other
-	start owner bk-add -F a.app.log other
+	start owner bk-ship --plain -F a.app.log other
 	wait_until 60 has a.app.log 1 busy
-	start add bk-add -F --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*'
 	wait_until 60 grep -q waiting add.log
 	cp logs/app.log.{tmp,1}
 	rm logs/app.log.tmp
@@ -198,7 +198,7 @@ is_quiet() {
 
 @test "-F takes no rotated file for a source, before or after a kill" {
 	echo 1 >logs/app.log
-	start add bk-add -F --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*'
 	wait_until 60 has a.app.log 1
 	mv logs/app.log logs/app-1.log
 	echo 2 >logs/app.log
@@ -211,7 +211,7 @@ is_quiet() {
 	mv logs/app-1.log logs/app-2.log
 	mv logs/app.log logs/app-1.log
 	echo 3 >logs/app.log
-	run -0 bk-add --resume --wait --match 'logs/*' 'a.%f'
+	run -0 bk-ship --plain --wait 'a.%f' 'logs/*'
 	has a.app.log 1 2 3
 	[ "$(logs)" = 'a.app.log a.app.log.other' ]
 }
@@ -222,12 +222,12 @@ is_quiet() {
 	chmod 600 password
 	bk-add --password-file password -m first a.locked.log
 	echo 1 | tee logs/{busy,good,locked}.log >other
-	start owner bk-add -F a.busy.log other
+	start owner bk-ship --plain -F a.busy.log other
 	wait_until 60 has a.busy.log 1
-	run -75 bk-add --resume --match 'logs/*.log' 'a.%f'
+	run -75 bk-ship --plain 'a.%f' 'logs/*.log'
 	[[ $output = *a.busy.log:*a.locked.log:* || $output = *a.locked.log:*a.busy.log:* ]]
 	has a.good.log 1
-	start add bk-add -F --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*.log'
 	wait_until 60 grep -q a.locked.log add.log
 	echo 2 | tee -a logs/good.log >logs/new.log
 	wait_until 60 has a.good.log 1 2
@@ -240,7 +240,7 @@ is_quiet() {
 @test "a deleted file releases its descriptor and its log, and may return" {
 	echo 1 >logs/job.log
 	LD_PRELOAD=$(clock_preload) FAKETIME='+0 x60' start add \
-	    bk-add -F --match 'logs/*.log' 'a.%f'
+	    bk-ship --plain -F 'a.%f' 'logs/*.log'
 	wait_until 60 has a.job.log 1
 	holds add job.log
 	rm logs/job.log
@@ -254,7 +254,7 @@ is_quiet() {
 @test "the files of a logger that counts upwards are stored once, in order" {
 	echo 1 >logs/app.log
 	resume 'logs/*'
-	start add bk-add -F --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*'
 	: >logs/app.log.1
 	echo 2 >>logs/app.log.1
 	wait_until 60 has a.app.log 1 2
@@ -265,7 +265,7 @@ is_quiet() {
 	stop add KILL
 	echo 4 >>logs/app.log.2
 	echo 5 >logs/app.log.3
-	bk-add --resume --wait --match 'logs/*' 'a.%f'
+	bk-ship --plain --wait 'a.%f' 'logs/*'
 	has a.app.log 1 2 3 4 5
 	[ "$(logs)" = a.app.log ]
 	[ ! -s add.log ]
@@ -308,12 +308,12 @@ ship_long_series() {
 	ship_long_series
 	tick
 	echo late >>logs/app.log.2
-	run -1 bk-add --resume --match 'logs/*' 'a.%f'
+	run -1 bk-ship --plain 'a.%f' 'logs/*'
 	[[ $output = *'app.log.2 is still being written'* ]]
 	tick
 	rm logs/app.log.gz
 	echo late >>logs/app.log.3
-	run -1 bk-add --resume --match 'logs/*' 'a.%f'
+	run -1 bk-ship --plain 'a.%f' 'logs/*'
 	[[ $output = *'app.log.3 is still being written'* ]]
 	has a.app.log {0..36}
 }
@@ -336,7 +336,7 @@ ship_long_series() {
 		touch logs/app.log
 	done
 	rm logs/app.log-202600{01..39}
-	run -1 bk-add --resume --match 'logs/*.log' 'a.%f'
+	run -1 bk-ship --plain 'a.%f' 'logs/*.log'
 	[[ $output = *'lines may be missing'* ]]
 	has a.app.log 0 40 41
 }
@@ -344,7 +344,7 @@ ship_long_series() {
 @test "a follower stores a compressed first file once, however fast the logger counts" {
 	local number
 	echo 0 >logs/app.log
-	start add bk-add -F --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*'
 	wait_until 60 has a.app.log 0
 	gzip logs/app.log
 	for number in {1..36}; do
@@ -393,11 +393,11 @@ ship_long_series() {
 	mv logs/web-1.log logs/web-1-20301231.log
 	echo 3 | tee logs/{app.log,web-1.log} >/dev/null
 	# These two logs are locked, so the other files are examined first.
-	start app with_ready_fd app.ready bk-add -F --ready-fd 5 a.app.log absent
-	start web with_ready_fd web.ready bk-add -F --ready-fd 5 a.web-1.log absent
+	start app with_ready_fd app.ready bk-ship --plain -F --ready-fd 5 a.app.log absent
+	start web with_ready_fd web.ready bk-ship --plain -F --ready-fd 5 a.web-1.log absent
 	await_ready app
 	await_ready web
-	run -75 bk-add --resume --match 'logs/*' 'a.%f'
+	run -75 bk-ship --plain 'a.%f' 'logs/*'
 	stop app
 	stop web
 	resume 'logs/*'
@@ -416,7 +416,7 @@ ship_long_series() {
 	cp logs/app.log logs/app.1.log
 	echo 4 >>logs/app.log
 	resume 'logs/*'
-	start add bk-add -F -v --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F -v 'a.%f' 'logs/*'
 	wait_until 60 grep -q 'app.1.log: a copy' add.log
 	[ "$(logs)" = a.app.log ]
 	echo own >>logs/app.1.log
@@ -428,7 +428,7 @@ ship_long_series() {
 @test "a copy that is made while the first run waits for bookies gets no log" {
 	seq 3 >logs/app.log
 	stop b1
-	start add bk-add -F -v --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F -v 'a.%f' 'logs/*'
 	wait_until 60 grep -q waiting add.log
 	tick
 	cp logs/app.log logs/app.1.log
@@ -443,7 +443,7 @@ ship_long_series() {
 # bats test_tags=slow,store:local
 @test "a file that is written and deleted between two scans is named in a warning" {
 	echo 1 >logs/app.log
-	start add bk-add -F --match 'logs/*' --exclude '*.tmp' 'a.%f'
+	start add bk-ship --plain -F --exclude '*.tmp' 'a.%f' 'logs/*'
 	wait_until 60 has a.app.log 1
 	suspend_process add
 	echo 2 | tee logs/{brief.log,excluded.tmp,renamed,packed} >/dev/null
@@ -468,7 +468,7 @@ ship_long_series() {
 	# logrotate's renamecopy gives the compressed copy the time of the original.
 	mv logs/app.log original
 	cp original logs/app.log.1
-	start add bk-add -F -v --match 'logs/*' 'a.%f'
+	start add bk-ship --plain -F -v 'a.%f' 'logs/*'
 	wait_until 60 grep -q 'app.log.1: read as a version' add.log
 	stop add
 	gzip logs/app.log.1
@@ -520,7 +520,7 @@ tick() {
 	ln -s new.log logs/link
 	mkdir logs/folder
 	printf '\x04\x22\x4d\x18' >logs/other.lz4
-	run -1 bk-add --resume -n -v --exclude '*.txt' --match 'logs/*' 'a.%f'
+	run -1 bk-ship --plain -n -v --exclude '*.txt' 'a.%f' 'logs/*'
 	[[ $output = *'logs/app.log: read into the log a.app.log'* ]]
 	[[ $output = *'logs/new.log: read into the log a.new.log'* ]]
 	[[ $output = *'logs/app.log.1: read as a version of logs/app.log'* ]]
@@ -537,7 +537,7 @@ tick() {
 	mkdir elsewhere
 	ln -s ../elsewhere/out.log logs/late.log
 	echo 1 >logs/early.log
-	start add bk-add -F --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -F 'a.%f' 'logs/*.log'
 	wait_until 60 has a.early.log 1
 	echo 2 >elsewhere/out.log
 	wait_until 60 has a.late.log 2
@@ -547,13 +547,13 @@ tick() {
 	local pattern
 	mkdir logs/{web,db}
 	echo 1 | tee logs/{web,db}/{out,debug,trace}.log
-	bk-add --resume --exclude 'debug*' --exclude 'db/trace.*' --match 'logs/*/*' 'a.%f'
+	bk-ship --plain --exclude 'debug*' --exclude 'db/trace.*' 'a.%f' 'logs/*/*'
 	[ "$(logs)" = 'a.db.out.log a.web.out.log a.web.trace.log' ]
 	for pattern in "$(pwd -P)/logs/db/*" './logs/db/*' db/; do
-		[ "$(bk-add --resume -n --exclude "$pattern" --match 'logs/*/*' 'b.%f')" = 'bytes 6' ]
+		[ "$(bk-ship --plain -n --exclude "$pattern" 'b.%f' 'logs/*/*')" = 'bytes 6' ]
 	done
-	run -64 bk-add --resume --exclude x a logs/db/out.log
-	run -64 bk-add --resume --exclude '*.{a,b}' --match 'logs/*/*' 'a.%f'
+	run -64 bk-ship --plain --exclude x a logs/db/out.log
+	run -64 bk-ship --plain --exclude '*.{a,b}' 'a.%f' 'logs/*/*'
 }
 
 # limits [OPTION...]: prints the retention of the selected logs.
@@ -565,7 +565,7 @@ limits() {
 	echo 1 >logs/old.log
 	resume 'logs/*'
 	echo 2 | tee -a logs/{old,new}.log
-	bk-add --resume --keep-time 1h --keep-size 1M --match 'logs/*' 'a.%f'
+	bk-ship --plain --keep-time 1h --keep-size 1M 'a.%f' 'logs/*'
 	bk-add --keep-time 2h -m 3 a.new.log
 	bk-add --keep-time 2h -m 1 b
 	[ "$(limits)" = 'a.new.log 3600000 1048576 a.old.log 0 0 b 7200000 0' ]
@@ -602,7 +602,7 @@ calls() {
 	# LeakSanitizer fails under strace.
 	ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 \
 	    strace -c -U calls -e trace=%file,getdents64 -o summary \
-	    bk-add --resume -n --match "logs/$1/*" 'a.%f' >/dev/null
+	    bk-ship --plain -n 'a.%f' "logs/$1/*" >/dev/null
 	awk '$2 == "total" { print $1 }' summary
 }
 
@@ -619,7 +619,7 @@ calls() {
 	chmod 0 logs/shut
 	for pattern in '*/*.log' '*/x.log' '*/sub/*.log' '*/sub/x.log'; do
 		run -66 setpriv --bounding-set=-dac_override,-dac_read_search \
-		    bk-add --resume --match "logs/$pattern" 'a.%f'
+		    bk-ship --plain 'a.%f' "logs/$pattern"
 		[ ${#lines[@]} = 1 ]
 		[[ $output = *logs/shut*'Permission denied' ]]
 	done
@@ -629,13 +629,13 @@ calls() {
 
 @test "--match refuses a command line that cannot work" {
 	run -64 bk-add --match 'logs/*' 'a.%f'
-	run -64 bk-add -F --match 'logs/*' a
-	run -64 bk-add -F --match logs/a logs/b 'a.%f'
-	run -64 bk-add -F --match 'logs/*.log' --match 'logs/*.txt' 'a.%f'
-	run -64 bk-add -F --match 'logs/**/*.log' 'a.%f'
-	run -64 bk-add -F --match 'logs/*.{log,txt}' 'a.%f'
-	run -64 bk-add -F --rotated old --rotated older a logs/a
-	run -66 bk-add --resume --match 'logs/*' 'a.%f'
+	run -64 bk-ship --plain -F a 'logs/*'
+	run -64 bk-ship --plain -F logs/b 'a.%f' logs/a
+	run -64 bk-ship --plain -F 'a.%f' 'logs/*.log' 'logs/*.txt'
+	run -64 bk-ship --plain -F 'a.%f' 'logs/**/*.log'
+	run -64 bk-ship --plain -F 'a.%f' 'logs/*.{log,txt}'
+	run -64 bk-ship --plain -F --rotated old --rotated older a logs/a
+	run -66 bk-ship --plain 'a.%f' 'logs/*'
 }
 
 # bats test_tags=slow,store:local
@@ -666,23 +666,23 @@ calls() {
 @test "-n prints the bytes that are not stored, and changes nothing" {
 	local before
 	printf '1\n22\n' >logs/app.log
-	[ "$(bk-add --resume -n a.app.log logs/app.log)" = 'bytes 5' ]
-	[ "$(env -u BK_CLUSTER bk-add --resume -n a logs/app.log)" = 'bytes 5' ]
+	[ "$(bk-ship --plain -n a.app.log logs/app.log)" = 'bytes 5' ]
+	[ "$(env -u BK_CLUSTER bk-ship --plain -n a logs/app.log)" = 'bytes 5' ]
 	[ ! -e "$XDG_STATE_HOME" ]
 	prints_nothing bk-ledger list --names
 	resume 'logs/*'
-	[ "$(bk-add --resume -n a.app.log logs/app.log)" = 'bytes 0' ]
+	[ "$(bk-ship --plain -n a.app.log logs/app.log)" = 'bytes 0' ]
 	echo 333 >>logs/app.log
 	rotate create compress
 	echo 4444 | tee -a logs/app.log >logs/new.log
 	before=$(bk-ledger dump)
-	[ "$(bk-add --resume -n a.app.log logs/app.log)" = 'bytes 9' ]
-	[ "$(bk-add --resume -n --match 'logs/*' 'a.%f')" = 'bytes 14' ]
+	[ "$(bk-ship --plain -n a.app.log logs/app.log)" = 'bytes 9' ]
+	[ "$(bk-ship --plain -n 'a.%f' 'logs/*')" = 'bytes 14' ]
 	[ "$(bk-ledger dump)" = "$before" ]
-	start add bk-add -F a.app.log logs/app.log
+	start add bk-ship --plain -F a.app.log logs/app.log
 	wait_until 60 has a.app.log 1 22 333 4444
-	[ "$(bk-add --resume -n a.app.log logs/app.log)" = 'bytes 0' ]
-	run -66 bk-add --resume -n b logs/absent
+	[ "$(bk-ship --plain -n a.app.log logs/app.log)" = 'bytes 0' ]
+	run -66 bk-ship --plain -n b logs/absent
 }
 
 # bats test_tags=slow,store:zk
@@ -691,7 +691,7 @@ calls() {
 	seq -f 'a line of a log file with the number %.0f' 4000 >lines
 	tee logs/{1..1000}.log <lines >/dev/null
 	start add bash -c 'ulimit -Sn 1024; exec "$@"' bash \
-	    bk-add -F -o . --match 'logs/*.log' 'a.%f'
+	    bk-ship --plain -F -o . 'a.%f' 'logs/*.log'
 	wait_until 300 sh -c '[ "$(stat -c %s add.out)" = 4000000 ]'
 	[ ! -s add.log ]
 	# The other session is that of the bookie.
@@ -713,7 +713,7 @@ calls() {
 	bk-ledger cluster init
 	start_bookie b2
 	echo 1 | tee logs/{1..650}.log
-	start add bk-add -F -T --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -F -T 'a.%f' 'logs/*.log'
 	wait_until 300 sh -c '[ "$(grep -c 1 add.out)" = 650 ]'
 	echo 2 | tee -a logs/*
 	wait_until 300 sh -c '[ "$(grep -c 2 add.out)" = 650 ]'
@@ -733,7 +733,7 @@ calls() {
 	bk-ledger cluster init
 	start_bookie b2
 	echo 1 | tee logs/{1..650}.log
-	start add bk-add -F --linger 1h -T --match 'logs/*.log' 'a.%f'
+	start add bk-ship --plain -F --linger 1h -T 'a.%f' 'logs/*.log'
 	wait_until 300 sh -c '[ "$(grep -c 1 add.out)" = 650 ]'
 	# The first line after a pause does not linger, so use that exception up.
 	echo 2 >>"logs/$(bk-ledger list --names --open -o '%n\n' | sed -n '1s/^a.//p')"

@@ -28,7 +28,7 @@ setup() {
 	new_cluster
 	start_bookie b1
 	seq 1001 1003 >app.log
-	start w bk-add -E 1 -F log app.log
+	start w bk-ship --plain -E 1 -F log app.log
 	wait_until 60 prints "$(cat app.log)" bk-read log
 	first=$(bookies_of_ledger)
 	start_bookie b2
@@ -43,9 +43,9 @@ setup() {
 
 # bats test_tags=slow
 @test "--resume fails while the last entry is unreachable, and then repeats nothing" {
-	run -75 bk-add -E 1 --resume log app.log
+	run -75 bk-ship --plain -E 1 log app.log
 	start_bookie b1
-	run -0 bk-add -E 1 --resume log app.log
+	run -0 bk-ship --plain -E 1 log app.log
 	[ -z "$output" ]
 	bk-read log | cmp - app.log
 }
@@ -57,11 +57,11 @@ setup() {
 	bk-add -E 1 -m other log
 	bk-ledger truncate -y --count 1 log
 	[ "$(bk-read log)" = other ]
-	run -0 bk-add -E 1 --resume log app.log
+	run -0 bk-ship --plain -E 1 log app.log
 	[[ $output = *'lines may be repeated in the log'* ]]
 	bk-read "$(bk-ledger list -o '%l\n' log | tail -n 1)" | cmp - app.log
 	echo 1005 >>app.log
-	run -0 bk-add -E 1 --resume log app.log
+	run -0 bk-ship --plain -E 1 log app.log
 	[ -z "$output" ]
 	prints 1005 bk-read "$(bk-ledger list -o '%l\n' log | tail -n 1)"
 }

@@ -34,7 +34,7 @@ load ../../../lib/shell/rotation
 	echo 2 | gzip | head -c -4 >"$file.1.gz"
 	tick
 	echo 3 >"$file"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'app.log.2.lz4 was compressed in a format'* ]]
 	[[ $output = *'app.log.1.gz: '*'corrupt or incomplete'* ]]
 	resume
@@ -45,20 +45,20 @@ load ../../../lib/shell/rotation
 	seq 50 >"$file"
 	gzip <"$file" >"$file.1.gz"
 	touch -r "$file" "$file.1.gz"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 50
 	seq 51 60 >>"$file"
 	wait_until 60 has 60
 	stop w
 	truncate -s -6 "$file"
 	echo 61 >>"$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	has 61
 }
 
 @test "-F learns the rotated names from the copy of a file that it has open" {
 	echo 1 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 1
 	suspend_process w
 	rotate_to app.2.log 2
@@ -73,7 +73,7 @@ load ../../../lib/shell/rotation
 	echo 1 >"$file"
 	resume
 	stop b1
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 grep -q waiting w.log
 	echo 2 >>"$file"
 	rotate_to app.log.1 3
@@ -97,7 +97,7 @@ load ../../../lib/shell/rotation
 
 @test "-F stores a file once if it was filled and compressed between two checks" {
 	echo 1 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 1
 	mv "$file" "$file.2"
 	tick
@@ -119,7 +119,7 @@ load ../../../lib/shell/rotation
 @test "-F stores a late write to a file that was compressed between two checks" {
 	local stored=0 unread
 	exec 7>>"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	for unread in 0 1 3000; do
 		echo $((++stored)) >&7
 		wait_until 60 has $stored
@@ -143,7 +143,7 @@ load ../../../lib/shell/rotation
 
 @test "-F does not mistake a later file with the same header for a copy" {
 	echo header >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 ends_with header
 	suspend_process w
 	echo 1 >>"$file"
@@ -190,7 +190,7 @@ load ../../../lib/shell/rotation
 	resume
 	echo 2 >>"$file"
 	copy_and_restart
-	run bk-add --resume log "$file"
+	run bk-ship --plain log "$file"
 	[ "$status" -le 1 ]
 	[ "$(bk-read log | xargs)" = 'header 1 header 2 header' ]
 }
@@ -237,7 +237,7 @@ load ../../../lib/shell/rotation
 	sed -i 500d "$file"
 	gzip -k "$file"
 	echo 1001 >>"$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *"$file: the file was shortened or edited"* ]]
 	has 1001
 }

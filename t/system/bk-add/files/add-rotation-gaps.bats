@@ -23,12 +23,12 @@ load ../../../lib/shell/rotation
 	printf '1\n2\n3' >"$file"
 	resume --seal old
 	printf '0\n' >>"$file"
-	run -0 bk-add --resume --seal new log "$file"
+	run -0 bk-ship --plain --seal new log "$file"
 }
 
 @test "-F warns if files were rotated and deleted while it could not look" {
 	echo 1 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 1
 	suspend_process w
 	rotate_to app.log.1 lost
@@ -41,7 +41,7 @@ load ../../../lib/shell/rotation
 
 @test "-F warns of deleted files even if it last saw an empty file" {
 	: >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 bk-read log
 	suspend_process w
 	echo 1 >>"$file"
@@ -57,7 +57,7 @@ load ../../../lib/shell/rotation
 	echo 1 >"$file"
 	resume
 	stop b1
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 grep -q waiting w.log
 	suspend_process w
 	rotate_to app.log.1 lost
@@ -89,7 +89,7 @@ load ../../../lib/shell/rotation
 	rotate_to app.log.1 $'header\n3'
 	rotate_to app.log.1 header
 	rm "$file.2" "$file.1.gz"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'may be missing'* ]]
 	resume
 	[ "$(bk-read log | grep -v header | xargs)" = '1 2 3' ]
@@ -105,7 +105,7 @@ load ../../../lib/shell/rotation
 	done
 	resume
 	echo late >>"$file.2"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'may be missing'*'app.log.2 is still being written'* ]]
 	resume
 	has 35
@@ -117,7 +117,7 @@ load ../../../lib/shell/rotation
 	echo lost >>"$file"
 	rotate_to app.log.1 1
 	rotate_to app.log.1 2
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'may be missing'*'was empty'* ]]
 	resume
 	has 2
@@ -126,7 +126,7 @@ load ../../../lib/shell/rotation
 @test "-F warns only if a file was moved elsewhere before it was opened" {
 	mkdir logs/old
 	echo 1 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 1
 	rotate_to old/a 2
 	wait_until 60 has 2
@@ -148,11 +148,11 @@ load ../../../lib/shell/rotation
 	zstd --long=31 <"$file.1" >"$file.1.zst"
 	touch -r "$file.1" "$file.1.zst"
 	rm "$file.1"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'are missing'*'app.log.1.zst cannot be decompressed'* ]]
 	resume
 	has 2
-	run -1 bk-add --resume other "$file.1.zst"
+	run -1 bk-ship --plain other "$file.1.zst"
 	[[ $output = *'are missing'*'cannot be decompressed'* ]]
 }
 
@@ -178,7 +178,7 @@ load ../../../lib/shell/rotation
 	mv "$file" "$file.1"
 	: >"$file"
 	resume
-	start add bk-add -F -vv log "$file"
+	start add bk-ship --plain -F -vv log "$file"
 	wait_until 60 grep -q 'up to byte 1, .*)$' add.log
 	# Log4j shifts the numbers, but deletes an empty file instead of renaming it.
 	suspend_process add
@@ -218,7 +218,7 @@ load ../../../lib/shell/rotation
 	rm "$file.1"
 	# bk-add stops when it has opened the file, but not yet listed the directory.
 	start add strace -f -o calls -e trace=inotify_add_watch \
-	    -e inject=inotify_add_watch:signal=STOP:when=1 bk-add -F log "$file"
+	    -e inject=inotify_add_watch:signal=STOP:when=1 bk-ship --plain -F log "$file"
 	wait_until 60 grep -qs 'stopped by SIGSTOP' calls
 	rotate_to app.log.1 4
 	rotate_to app.log.1 5
@@ -253,7 +253,7 @@ compress_unread_copy() {
 	seq "$1" >"$file"
 	touch -d '1 minute ago' "$file" original
 	stop b1
-	start add bk-add -F -vv log "$file"
+	start add bk-ship --plain -F -vv log "$file"
 	wait_until 60 grep -q waiting add.log
 	suspend_process add
 	cp "$file" "$file-20301231"
@@ -295,7 +295,7 @@ compress_unread_copy() {
 	resume
 	resume --wait
 	echo 2 >"$file"
-	run -69 bk-add --resume log "$file"
+	run -69 bk-ship --plain log "$file"
 	stop b1
 	start_bookie b1
 	resume
@@ -333,7 +333,7 @@ compress_unread_copy() {
 	tick
 	printf 'header\n1\n' >"$file"
 	cp -al logs backup
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 ends_with 1
 	suspend_process w
 	cp "$file" "$file.1"
@@ -358,21 +358,21 @@ compress_unread_copy() {
 		tick
 		printf 'header\npart' >store/app.log
 		ln store/app.log "$file"
-		bk-add --resume --rotated "$rotated" "log${#rotated}" "$file"
+		bk-ship --plain --rotated "$rotated" "log${#rotated}" "$file"
 		printf 'ial\nlost\n' >>"$file"
 		for suffix in .1 .2 ''; do
 			tick
 			printf 'header\nnew%s\n' "$suffix" >"store/app.log$suffix"
 			ln -f "store/app.log$suffix" "$file"
 		done
-		run -1 bk-add --resume --rotated "$rotated" "log${#rotated}" "$file"
+		run -1 bk-ship --plain --rotated "$rotated" "log${#rotated}" "$file"
 		[[ $output = *'lines may be missing from the log'* ]]
 	done
 }
 
 @test "-F warns if a copy with only the header has replaced one with lines" {
 	echo header >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 ends_with header
 	suspend_process w
 	echo lost >>"$file"
@@ -402,7 +402,7 @@ rotate_and_compress() {
 watch_empty_rotations() {
 	local ledgers
 	seq 10 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 10
 	for _ in 1 2 3 4 5; do
 		ledgers=$(bk-ledger list | wc -l)
@@ -433,6 +433,6 @@ has_more_ledgers() {
 	for _ in 1 2 3 4; do
 		rotate_and_compress
 	done
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'lines may be missing'* ]]
 }

@@ -29,7 +29,7 @@ reuse_with_header() {
 	reuse set 31 40
 	reuse set.1 41 50
 	reuse set.2 51 60
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'lines may be missing from the log'* ]]
 	bk-read log | sort -n | cmp - <(seq 10; seq 31 60)
 }
@@ -45,7 +45,7 @@ reuse_with_header() {
 	resume
 	sed '$d' "$file" >kept
 	cp kept "$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'the file was shortened'* ]]
 	echo 'line 6' >>"$file"
 	resume
@@ -60,7 +60,7 @@ has_scanned() {
 
 @test "a file that was reused before it was read is stored after the older files" {
 	reuse_with_header set 1
-	start add bk-add -F -vv log "$file"
+	start add bk-ship --plain -F -vv log "$file"
 	wait_until 60 ends_with 1
 	suspend_process b1
 	echo 2 >>"$file"
@@ -89,7 +89,7 @@ has_scanned() {
 	resume
 	reuse_with_header set.1 2
 	reuse_with_header set 3
-	run bk-add --resume log "$file"
+	run bk-ship --plain log "$file"
 	bk-read log | grep -v header | sort | diff - <(seq 3)
 }
 
@@ -101,7 +101,7 @@ has_scanned() {
 	reuse_with_header set
 	reuse_with_header set.1 2
 	reuse_with_header set
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'lines may be missing from the log'* ]]
 	bk-read log | grep -v header | diff - <(seq 2)
 }

@@ -39,7 +39,7 @@ has_sorted() {
 	rotate_to web1-2.log 3
 	tick
 	echo other >logs/web1-3.log
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'ignoring '*'/web1-3.log, '* ]]
 	resume
 	[ "$(bk-read log | xargs)" = 'header 1 2 3' ]
@@ -76,7 +76,7 @@ has_sorted() {
 	for n in 9000 9010; do
 		truncate -s -$((5 * (n == 9000 ? 3000 : 4))) "$file"
 		seq $((n + 1)) $((n + 10)) >>"$file"
-		run -0 bk-add --resume log "$file"
+		run -0 bk-ship --plain log "$file"
 		[[ $output = *'shortened or edited'* ]]
 	done
 	resume
@@ -89,7 +89,7 @@ has_sorted() {
 	resume
 	truncate -s 6 "$file"
 	seq 21 40 >>"$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	has 40
 	file=logs/other.log
 	seq 41 60 >"$file"
@@ -97,7 +97,7 @@ has_sorted() {
 	(seq 41 43 && echo 61) >logs/other.0.log
 	tick
 	echo 62 >"$file"
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	has 62
 }
 
@@ -114,7 +114,7 @@ has_sorted() {
 		echo $((900004 - n)) >"$file"
 	done
 	# The closed pipe ends bk-add within the first of the two copies.
-	bk-add --resume -T log "$file" | head -c 1 >/dev/null
+	bk-ship --plain -T log "$file" | head -c 1 >/dev/null
 	rotate_to app.log.1 900003
 	resume
 	has 900003
@@ -127,9 +127,9 @@ has_sorted() {
 	rotate_to app.log.1 3
 	resume
 	echo 4 >>"$file.1"
-	bk-add --resume log "$file.1"
+	bk-ship --plain log "$file.1"
 	gzip "$file.1"
-	bk-add --resume log "$file.1.gz"
+	bk-ship --plain log "$file.1.gz"
 	echo 5 >>"$file"
 	resume
 	has 5
@@ -138,7 +138,7 @@ has_sorted() {
 # bats test_tags=quick
 @test "-F repeats no line of a mirrored or edited file" {
 	seq 100 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 100
 	seq 110 >copy
 	mv copy "$file"
@@ -158,7 +158,7 @@ has_sorted() {
 
 @test "-F repeats no row if a mirror delivers the rest of a file after its successor" {
 	(echo id && seq 10) >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 ends_with 10
 	printf 'id\n16\n' >copy
 	mv copy "$file"
@@ -181,7 +181,7 @@ has_sorted() {
 	gzip "$file".[12]
 	tick
 	: >"$file"
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'may be missing'* && $output != *shortened* ]]
 	resume
 	bk-read log | cmp - <(for n in 1 2 3; do cat header - <<<"$n"; done)
@@ -198,7 +198,7 @@ has_sorted() {
 	rotate_to app-3.log 4
 	mv logs/app-{2,1}.log
 	mv logs/app-{3,2}.log
-	run -1 bk-add --resume log "$file"
+	run -1 bk-ship --plain log "$file"
 	[[ $output = *'may be missing'* ]]
 	resume
 	has 4
@@ -210,7 +210,7 @@ has_sorted() {
 	echo other >logs/app-7.log
 	tick
 	rotate_to app-1.log 2
-	run -0 bk-add --resume log "$file"
+	run -0 bk-ship --plain log "$file"
 	[[ $output = *'ignoring '*'/app-7.log, '* ]]
 	resume
 	has 2
@@ -219,7 +219,7 @@ has_sorted() {
 # bats test_tags=slow
 @test "-F stores a busy rotated file and its successor in few ledgers" {
 	echo 1 >"$file"
-	start w bk-add -F log "$file"
+	start w bk-ship --plain -F log "$file"
 	wait_until 60 has 1
 	mv "$file" "$file.1"
 	SECONDS=0
@@ -249,9 +249,9 @@ has_sorted() {
 	for banner in 3 40; do
 		file=logs/$banner.log
 		(seq -f 'option %g' $banner && seq -f 'first run %g' 50) | tee expected >"$file"
-		bk-add --resume "log$banner" "$file"
+		bk-ship --plain "log$banner" "$file"
 		(seq -f 'option %g' $banner && seq -f 'second run %g' 5) | tee -a expected >"$file"
-		run -1 bk-add --resume "log$banner" "$file"
+		run -1 bk-ship --plain "log$banner" "$file"
 		bk-read "log$banner" | cmp - expected
 	done
 }
@@ -270,7 +270,7 @@ has_sorted() {
 
 @test "a first line is stored even if it leaves the time of the empty file unchanged" {
 	echo 1 >"$file"
-	start add bk-add -F -vv log "$file"
+	start add bk-ship --plain -F -vv log "$file"
 	wait_until 60 has 1
 	mv "$file" "$file.1"
 	: >"$file"

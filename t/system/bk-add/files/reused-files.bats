@@ -48,9 +48,9 @@ is_accounted_for() {
 		rotations=2 written=0
 		for size in 5 40 400; do
 			next_file "$size"
-			bk-add --resume "log$round" "$file"
+			bk-ship --plain "log$round" "$file"
 		done
-		start add bk-add -F -vv "log$round" "$file"
+		start add bk-ship --plain -F -vv "log$round" "$file"
 		pause "0.0$((RANDOM % 9))"
 		for size in 1 40 10 400 2; do
 			next_file "$size"

@@ -39,8 +39,8 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 	echo 1 | older app.log.1 1
 	echo 1 | older new.log.1 1
 	echo 2 | tee "$file" >logs/new.log
-	bk-add --resume x.app.log "$file"
-	bk-add --resume --match 'logs/app*' 'y.%f'
+	bk-ship --plain x.app.log "$file"
+	bk-ship --plain 'y.%f' 'logs/app*'
 	bk-add -m foreign foreign
 	bk-add empty </dev/null
 	echo 3 >>"$file"
@@ -148,6 +148,6 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 	echo 2 >"$file"
 	run -0 bk-ship log "$file"
 	[[ $output = *"to store one, run 'bk-ship LOG FILE'" ]]
-	run -0 bk-add --resume --history other "$file"
-	[[ $output = *"to store one, run 'bk-add --resume LOG FILE'" ]]
+	run -0 bk-ship --plain other "$file"
+	[[ $output = *"to store one, run 'bk-ship --plain LOG FILE'" ]]
 }

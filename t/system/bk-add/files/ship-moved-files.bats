@@ -244,8 +244,8 @@ ship_late_archive() {
 	ship
 	shift_files
 	# Separate processes know nothing of each other's logs.
-	bk-add --resume x.app.log "$file"
-	bk-add --resume x.app.1.log logs/app.1.log
+	bk-ship --plain x.app.log "$file"
+	bk-ship --plain x.app.1.log logs/app.1.log
 	echo 3 >>logs/app.1.log
 	echo 4 >>"$file"
 	ship
@@ -294,7 +294,7 @@ ship_late_archive() {
 	echo 2 >"$file"
 	ship
 	echo 3 >>"$file"
-	start other bk-add -F x.app.log "$file"
+	start other bk-ship --plain -F x.app.log "$file"
 	wait_until 60 has_once 3
 	shift_files
 	run -75 bk-ship 'x.%f' 'logs/*.log'

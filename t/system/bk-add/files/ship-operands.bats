@@ -280,7 +280,7 @@ has_records() { [ "$(tree-check "$BK_CLUSTER" nodes | grep -cE '/shippers/[0-9a-
 
 @test "one named file has the record and --ready-fd of bk-add" {
 	echo 1 >"$file"
-	start old bk-add -vv -F 'x.%f' "$file"
+	start old bk-ship --plain -vv -F 'x.%f' "$file"
 	wait_until 60 has_contents 'x.app.log: 1'
 	wait_until 60 grep -q 'registered with' old.log
 	stop old KILL

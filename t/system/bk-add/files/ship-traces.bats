@@ -71,7 +71,7 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 	bk-ship --multiline asked "$file"
 	bk-ship --container wrapped "$file"
 	bk-add --multiline stream "$file"
-	MULTILINE='' bk-add --resume --multiline= empty "$file"
+	MULTILINE='' bk-ship --plain --multiline= empty "$file"
 	for log in asked wrapped stream empty; do
 		[ "$(count_entries $log)" = 1 ]
 	done

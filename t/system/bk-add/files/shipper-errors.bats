@@ -43,7 +43,7 @@ start_healthy_shippers() {
 	stop restarted
 	ship restarted -F restarted restarted/x
 	echo line >emptied/x
-	bk-add --resume --host web1 --match 'emptied/*' 'emptied.%f'
+	bk-ship --plain --host web1 'emptied.%f' 'emptied/*'
 	rm emptied/x
 	ship emptied -F --match 'emptied/*' 'emptied.%f'
 	mkdir -p excluded/{open,private}

@@ -48,7 +48,7 @@ follows_without_filter() {
 	journal_say 1
 	reboot_journald
 	say_other omitted2
-	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
+	PATH=$PWD/bin:$PATH start add with_journal bk-journal -F log -- -t test
 	journal_say 2
 	wait_until 60 says '1 2'
 	wait_until 60 flood_starts_filter
@@ -76,7 +76,7 @@ ships_unit() {
 	record_output
 	reboot_journald
 	say_other omitted
-	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -u 'web*'
+	PATH=$PWD/bin:$PATH start add with_journal bk-journal -F log -- -u 'web*'
 	wait_until 60 has_ledgers 2
 	ships_unit 1
 	wait_until 60 flood_starts_filter
@@ -108,7 +108,7 @@ ships_unit() {
 	wrap_journalctl '[[ $* != */proc/self/fd/* ]] || exit 1'
 	reboot_journald
 	say_as_users 12 1 36
-	PATH=$PWD/bin:$PATH run -0 with_journal prlimit --nofile=40: bk-add --resume --journal log
+	PATH=$PWD/bin:$PATH run -0 with_journal prlimit --nofile=40: bk-journal log
 	[ -z "$output" ]
 	says "$(seq -s ' ' 36)"
 }
@@ -165,7 +165,7 @@ os.pwrite(fd, b"\1", 16)' "$1"
 	prints_nothing journal_ctl -q -t test
 	mkdir copy
 	cp journal/log/journal/*/system.journal copy
-	(with_journal bk-add --resume --journal copied -- -D copy -t test)
+	(with_journal bk-journal copied -- -D copy -t test)
 	[ "$(bk-read copied | jq -r .MESSAGE)" = 1 ]
 	cat /proc/sys/kernel/random/uuid >journal/boot_id
 	resume -- -t test
@@ -178,9 +178,9 @@ os.pwrite(fd, b"\1", 16)' "$1"
 	journal_ctl --sync
 	mkdir copy
 	cp journal/log/journal/*/system.journal copy
-	(with_journal bk-add --resume --journal same-boot -- -D copy -t test)
+	(with_journal bk-journal same-boot -- -D copy -t test)
 	wrap_journalctl '[[ $* != *--follow* ]] || exit 1'
-	PATH=$PWD/bin:$PATH start add bk-add -F --journal log -- -D copy -t test
+	PATH=$PWD/bin:$PATH start add bk-journal -F log -- -D copy -t test
 	wait_until 60 says 1
 	journal_say 2
 	stop journald KILL
@@ -189,7 +189,7 @@ os.pwrite(fd, b"\1", 16)' "$1"
 	# The header comes last, so that -F finds the new entry only when it is complete.
 	dd if=damaged of=copy/system.journal conv=notrunc bs=4096 skip=1 seek=1
 	dd if=damaged of=copy/system.journal conv=notrunc bs=4096 count=1
-	(with_journal bk-add --resume --journal same-boot -- -D copy -t test)
+	(with_journal bk-journal same-boot -- -D copy -t test)
 	bk-read same-boot | jq -r .MESSAGE | tee stored
 	wait_until 60 says '1 2'
 	seq 2 | cmp - stored
@@ -213,6 +213,6 @@ os.pwrite(fd, b"\1", 16)' "$1"
 	say_other omitted
 	reboot_journald
 	say_as_users 2 2 5
-	PATH=$PWD/bin:$PATH run -0 with_journal timeout 60 bk-add --resume --journal log -- -t test
+	PATH=$PWD/bin:$PATH run -0 with_journal timeout 60 bk-journal log -- -t test
 	says '1 2 3 4 5'
 }

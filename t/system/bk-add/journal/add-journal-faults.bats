@@ -63,8 +63,8 @@ has_printed() {
 		echo "seed $seed"
 		lose_pages "$seed" synced/system.journal written >cut/system@0-0.journal~
 		for version in synced cut cut; do
-			bk-add --resume --journal "all$seed" -- -D $version
-			bk-add --resume --journal "some$seed" -- -D $version -t test -g '[02468]$'
+			bk-journal "all$seed" -- -D $version
+			bk-journal "some$seed" -- -D $version -t test -g '[02468]$'
 		done
 		# An entry that is torn within its cursor has no fields, and appears only in JSON.
 		journalctl -q -D cut -o json | grep -vF ';x=0"' >printed
@@ -93,7 +93,7 @@ for i, a in enumerate([b"x", b"x\nA=y", b"x) OR (A=y", b"\"A\":\"x\"\t\\", b"\xf
 			echo "$state: $filter"
 			LC_ALL=C IFS='|' read -ra operands <<<"$filter"
 			n=$((n + 1))
-			(with_journal bk-add --resume --journal "log$n" -- "${operands[@]}") 2>>errors
+			(with_journal bk-journal "log$n" -- "${operands[@]}") 2>>errors
 			journal_ctl --all -o json "${operands[@]}" | jq -cS . >expected
 			[ -s expected ]
 			bk-read "log$n" | jq -cS . | cmp - expected
@@ -152,7 +152,7 @@ revert() {
 @test "-F stores the entries after a revert" {
 	reboot_journald
 	journal_say 1
-	start add with_journal bk-add -F --journal log -- -t test
+	start add with_journal bk-journal -F log -- -t test
 	take_snapshot
 	journal_say 2
 	say_other undone
@@ -227,7 +227,7 @@ vacuum() {
 	reboot_journald
 	journal_say 1
 	say_other old
-	start add with_journal bk-add -F --journal log -- -g '^[0-9]$'
+	start add with_journal bk-journal -F log -- -g '^[0-9]$'
 	wait_until 60 has_ledgers 2
 	journal_ctl --rotate
 	say_other new
@@ -245,7 +245,7 @@ vacuum() {
 @test "-F keeps the order of the files of several users across a flush and rotations" {
 	local round user senders
 	reboot_journald volatile
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	for round in --flush --rotate --rotate; do
 		senders=()
 		for user in 0 4242 4243; do
@@ -271,7 +271,7 @@ vacuum() {
 	reboot_journald
 	journal_say 1
 	for log in log wrapped; do
-		PATH=$PWD/bin:$PATH run -0 with_journal bk-add --resume --journal $log -- "${operand[$log]}"
+		PATH=$PWD/bin:$PATH run -0 with_journal bk-journal $log -- "${operand[$log]}"
 		[[ $output = *'only through the indexes'* ]]
 	done
 	journal_say 2
@@ -279,11 +279,11 @@ vacuum() {
 	    reboot_journald volatile
 	journal_say 3
 	for log in log wrapped; do
-		PATH=$PWD/bin:$PATH run -0 with_journal bk-add --resume --journal $log -- "${operand[$log]}"
+		PATH=$PWD/bin:$PATH run -0 with_journal bk-journal $log -- "${operand[$log]}"
 		[ -z "$output" ]
 		[ "$(bk-read $log | jq -r .MESSAGE | grep -x . | xargs)" = '1 2 3' ]
 	done
-	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- --machine=guest
+	PATH=$PWD/bin:$PATH start add with_journal bk-journal -F log -- --machine=guest
 	journal_say 4
 	wait_until 60 says '1 2 3 4'
 	[ ! -s add.log ]
@@ -299,12 +299,12 @@ vacuum() {
 	reboot_journald volatile
 	mv journal/log/journal unmounted
 	run -1 resume -- -t test
-	(with_journal bk-add --resume --journal new -- -t test)
+	(with_journal bk-journal new -- -t test)
 	mv unmounted journal/log/journal
 	journal_say 4
 	resume -- -t test
 	says '1 2 3 4'
-	(with_journal bk-add --resume --journal new -- -t test)
+	(with_journal bk-journal new -- -t test)
 	bk-read new | jq -r .MESSAGE | cmp - <(seq 4)
 }
 
@@ -326,7 +326,7 @@ ships_without_process() {
 	# shellcheck disable=SC2016 # for the script
 	wrap_journalctl 'echo $$ >>started' '[[ $* != *--follow* ]] || echo $$ >tail.pid'
 	reboot_journald
-	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- -t test
+	PATH=$PWD/bin:$PATH start add with_journal bk-journal -F log -- -t test
 	ship_next
 	wait_until 60 ships_without_process
 	tail=$(<tail.pid)
@@ -346,7 +346,7 @@ ships_without_process() {
 	mkdir part
 	journal_ctl --rotate
 	cp journal/log/journal/*/system@* part
-	start add with_journal bk-add -F --journal log -- -D part -t other
+	start add with_journal bk-journal -F log -- -D part -t other
 	wait_until 60 has_ledgers 2
 	say_other later
 	mkdir next
@@ -363,7 +363,7 @@ follow_and_suspend() {
 	# shellcheck disable=SC2016 # for the script
 	wrap_journalctl '[[ $* != *"--follow --lines=0"* ]] || echo $$ >tail.pid'
 	reboot_journald
-	PATH=$PWD/bin:$PATH start add with_journal bk-add -F --journal log -- "$@"
+	PATH=$PWD/bin:$PATH start add with_journal bk-journal -F log -- "$@"
 	wait_until 60 test -s tail.pid
 	tail=$(<tail.pid)
 	wait_until 60 has_caught_up "$tail"
@@ -434,7 +434,7 @@ ships_despite_vacuum() {
 	chmod 0 journal/log/journal/*/system.journal
 	chmod a+r journal/log/journal/*/user-4242.journal
 	local add=(with_journal setpriv '--bounding-set=-dac_override,-dac_read_search'
-	    bk-add --resume --journal)
+	    bk-journal)
 	for _ in 1 2; do
 		PATH=$PWD/bin:$PATH run -0 "${add[@]}" log
 		[[ $output = *'no permission to read a part of the journal'* ]]

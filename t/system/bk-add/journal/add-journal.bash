@@ -12,7 +12,7 @@ setup() {
 
 # resume [ARGUMENT...]: stores the new entries of the journal.
 resume() (
-	with_journal bk-add --resume --journal log "$@"
+	with_journal bk-journal log "$@"
 )
 
 # messages: prints the stored messages of the test.

@@ -26,12 +26,12 @@ socket.send_fds(s, [], [fd])' "$1")
 @test "-F stores each entry once across kills and an outage" {
 	local i
 	for i in 1 2 3; do
-		start add with_journal bk-add -F -T --journal log
+		start add with_journal bk-journal -F -T log
 		seq "${i}0000" "${i}0999" | journal_send
 		wait_until 60 grep -q "\"${i}0000\"" add.out
 		stop add KILL
 	done
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	wait_until 60 has_journal log
 	stop b1 KILL
 	journal_say outage
@@ -42,7 +42,7 @@ socket.send_fds(s, [], [fd])' "$1")
 }
 
 @test "an entry that a killed shipper never saw acknowledged is stored once" {
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	wait_until 60 has_journal log
 	suspend_process b1
 	journal_say unconfirmed
@@ -111,7 +111,7 @@ socket.send_fds(s, [], [fd])' "$1")
 @test "-F stores the end of each earlier boot" {
 	reboot_journald
 	journal_say 1
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	wait_until 60 says 1
 	stop add
 	journal_say 2
@@ -119,7 +119,7 @@ socket.send_fds(s, [], [fd])' "$1")
 	journal_say 3
 	reboot_journald
 	journal_say 4
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	wait_until 60 says '1 2 3 4'
 	has_journal log
 	[ ! -s add.log ]
@@ -160,7 +160,7 @@ socket.send_fds(s, [], [fd])' "$1")
 # resume_unprivileged: is like resume, but file permissions apply.
 resume_unprivileged() (
 	with_journal setpriv --bounding-set=-dac_override,-dac_read_search \
-	    bk-add --resume --journal log
+	    bk-journal log
 )
 
 @test "a journal file that cannot be opened is reported as a loss, once" {
@@ -247,7 +247,7 @@ resume_unprivileged() (
 	run -0 resume -- --merge
 	[[ $output = *'the journal has several machines'* ]]
 	says '1 2'
-	run -0 with_journal bk-add --resume --journal new -- --merge
+	run -0 with_journal bk-journal new -- --merge
 	[[ $output = *'the journal has several machines'* ]]
 }
 
@@ -305,7 +305,7 @@ has_messages() {
 @test "-F continues when the journal becomes persistent" {
 	rmdir journal/log/journal
 	journal_say 1
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	wait_until 60 says 1
 	mkdir journal/log/journal
 	journal_ctl --flush
@@ -328,7 +328,7 @@ has_messages() {
 		[ -z "$expected" ] || { journal_say 4 && reboot_journald && journal_say 5; }
 		for case in "${!starts[@]}"; do
 			# shellcheck disable=SC2086 # the case has several words
-			(with_journal bk-add --resume --journal "log${case//[^a-z0-9]/_}" -- $case -t test) 2>>errors
+			(with_journal bk-journal "log${case//[^a-z0-9]/_}" -- $case -t test) 2>>errors
 		done
 	done
 	for case in "${!starts[@]}"; do
@@ -353,7 +353,7 @@ has_messages() {
 		# shellcheck disable=SC2086 # several words
 		run -64 resume -- $operands
 	done
-	run -64 bk-add -F --journal log -- --until now
+	run -64 bk-journal -F log -- --until now
 	run -74 resume -- --since never
 	run -74 resume -- no-match
 	prints_nothing bk-ledger list --names
@@ -385,7 +385,7 @@ expires() {
 @test "an encrypted cursor is neither expired nor resumed without its key" {
 	bk-ledger keygen key
 	journal_say before
-	start add with_journal bk-add -F -T --journal --seal key log
+	start add with_journal bk-journal -F -T --seal key log
 	wait_until 60 grep -q '"before"' add.out
 	stop add KILL
 	bk-ledger close "$(bk-ledger list -o '%l\n' log)"
@@ -406,7 +406,7 @@ expires() {
 	head -c 300K /dev/urandom >filler
 	send_field filler
 	journal_say last
-	start add with_journal bk-add -F -T --journal log
+	start add with_journal bk-journal -F -T log
 	wait_until 60 grep -q '"last"' add.out
 	stop add KILL
 	bk-ledger close "$(bk-ledger list -o '%l\n' log)"
@@ -450,7 +450,7 @@ expires() {
 
 @test "a run without new entries ends the log of a killed shipper" {
 	journal_say 1
-	start add with_journal bk-add -F --journal log
+	start add with_journal bk-journal -F log
 	wait_until 60 has_journal log
 	stop add KILL
 	resume

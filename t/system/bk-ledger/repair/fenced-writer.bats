@@ -87,12 +87,12 @@ first_bookie_has() {
 # bats test_tags=slow
 @test "bk-add -F records its position in the file after a repair has fenced it" {
 	exec 7>app.log
-	start writer bk-add "${quorum[@]}" -F app app.log
+	start writer bk-ship --plain "${quorum[@]}" -F app app.log
 	fence_in_flight
 	stop writer KILL
 	start_bookie b3 7>&-
 	echo 300001 >&7
-	bk-add --wait --resume app app.log
+	bk-ship --plain --wait app app.log
 	has_lines 300001
 }
 

@@ -138,12 +138,12 @@ is_wiped() {
 @test "bk-add --resume stores each line once despite a failed transaction" {
 	local n
 	echo first >file
-	bk-add --resume shipped file
+	bk-ship --plain shipped file
 	for ((n = 1; ; n++)); do
 		rm -f fault
 		echo "$n" >>file
-		with_fault "$n" bk-add --resume shipped file ||
-		    bk-add --resume shipped file
+		with_fault "$n" bk-ship --plain shipped file ||
+		    bk-ship --plain shipped file
 		[ -e fault ] || break
 	done
 	((n > 10))

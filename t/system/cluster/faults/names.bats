@@ -98,7 +98,7 @@ has_line() {
 @test "a running writer reconnects while the name service hangs" {
 	start_bookie b1 --advertise b1.good.test
 	echo one >app.log
-	start writer with-names bk-add -F t app.log
+	start writer with-names bk-ship --plain -F t app.log
 	wait_until 60 has_line t one
 	touch names.hang
 	stop b1

@@ -18,7 +18,7 @@ make_cert() {
 
 # start_clients OPTION...: ships app.log to a named log, and follows that log.
 start_clients() {
-	start shipper bk-add "$@" -F app app.log
+	start shipper bk-ship --plain "$@" -F app app.log
 	start follower bk-read "$@" -F --wait app
 	passes first
 }

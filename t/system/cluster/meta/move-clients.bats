@@ -59,7 +59,7 @@ start_clients() {
 	echo one | tee app.txt >other.txt
 	start ship bk-ship -F app app.txt
 	start pattern bk-ship -F 'all.%f' '*.txt'
-	start old_ship bk-add -F other other.txt
+	start old_ship bk-ship --plain -F other other.txt
 	start_scenario add bk-add piped
 	start listen bk-listen received "tcp://127.0.0.1:$syslog"
 	start repair bk-ledger replicate --follow

@@ -35,7 +35,7 @@ setup() {
 	unset BK_CLUSTER
 	state=$XDG_STATE_HOME/bk
 	seq 1 100 >input
-	bk-add -q --resume app input
+	bk-ship --plain -q app input
 }
 
 @test "logs and positions survive the move, and the old store is refused" {
@@ -54,7 +54,7 @@ setup() {
 	start_moved_bookies
 	bk-ledger metrics | grep ^bk_cluster_last_backup | cmp - last-backup
 	seq 101 200 >>input
-	bk-add --resume app input
+	bk-ship --plain app input
 	bk-read app | cmp - input
 	bk-ledger check
 	run bk-ledger status

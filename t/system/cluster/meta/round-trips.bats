@@ -20,9 +20,9 @@ takes_at_most() {
 @test "one line takes 11 round trips to add, 12 with --resume, and 6 to read" {
 	proxied_cluster 3
 	append_line
-	unhindered bk-add --resume log input
+	unhindered bk-ship --plain log input
 	takes_at_most 6 bk-read log
-	takes_at_most 12 bk-add --resume log input
+	takes_at_most 12 bk-ship --plain log input
 	log_equals_input
 	takes_at_most 11 bk-add -m line log
 	takes_at_most 11 bk-add --wait -m line log
@@ -32,8 +32,8 @@ takes_at_most() {
 	proxied_cluster 3
 	append_line() { echo "2020-01-01T00:00:0$((++second))Z line" >>input; }
 	append_line
-	unhindered bk-add --line-time --resume log input
-	takes_at_most 13 bk-add --line-time --resume log input
+	unhindered bk-ship --plain --line-time log input
+	takes_at_most 13 bk-ship --plain --line-time log input
 	head -n 1 input >first
 	unhindered bk-add --line-time other first
 	takes_at_most 11 bk-add --line-time other first
@@ -118,7 +118,7 @@ add_with_loss() {
 
 resume_with_loss() {
 	append_line
-	lockstep --at "$trip" --lose all -- bk-add --wait=60s --resume log input
+	lockstep --at "$trip" --lose all -- bk-ship --plain --wait=60s log input
 }
 
 read_with_loss() {
@@ -138,7 +138,7 @@ read_with_loss() {
 @test "bk-add --resume and bk-read handle each line once, whichever responses are lost" {
 	proxied_cluster 3
 	append_line
-	unhindered bk-add --resume log input
+	unhindered bk-ship --plain log input
 	each_trip read_with_loss
 	each_trip resume_with_loss
 	log_equals_input
@@ -185,13 +185,13 @@ ship_with_loss() {
 add_during_change() {
 	append_line
 	lockstep --at "$trip" --run "bk-ledger set --roll-size ${trip}M log" -- \
-	    bk-add --resume log input
+	    bk-ship --plain log input
 }
 
 @test "a change of the log's settings at any step does not disturb its writer" {
 	proxied_cluster 3
 	append_line
-	unhindered bk-add --resume log input
+	unhindered bk-ship --plain log input
 	each_trip add_during_change
 	log_equals_input
 }
