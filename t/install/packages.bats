@@ -62,12 +62,12 @@ as() {
 	run inside systemctl is-enabled bk-bookied.socket hub-relay.service
 	[ "$output" = $'disabled\ndisabled' ]
 	printf '[Service]\nExecStart=/nowhere\n' >"$fresh/tmp/wrong.service"
-	run inside systemd-analyze verify --man=no bk-add@app.service bk-bookied.service \
+	run inside systemd-analyze verify --man=no bk-bookied.service \
 	    bk-journal.service bk-ship@app.service bk-bookied@b2.service \
 	    bk-cluster.service bk-compact.timer bk-backup.timer bk-index.timer hub-sub@jobs.service \
 	    bk-bookied.socket bk-replicate.service hub-relay.service \
 	    bk-listen.socket bk-listen.service bk-ship-dir@app.service \
-	    hub-relay.socket bk-receive.socket bk-receive@1.service /tmp/wrong.service
+	    hub-relay.socket /tmp/wrong.service
 	[[ $output = *wrong.service:* ]]
 	run grep -e bk- -e hub- <<<"$output"
 	[ "$status" -eq 1 ] || fail "$output"
@@ -124,7 +124,7 @@ with_bookie() {
 }
 
 @test "a purge removes everything except the bookie's data, which the recipe then deletes" {
-	inside systemctl enable bk-cluster bk-add@app bk-bookied@b2 hub-relay.socket
+	inside systemctl enable bk-cluster bk-ship@app bk-bookied@b2 hub-relay.socket
 	inside sh -c "$(display bk-recipes.7 'Uninstall and delete all data' 2)"
 	run find "$fresh"/{etc,usr,lib,var} -name 'bk-*' -o -name 'hub-*' -o -name bk \
 	    -o -name 'libbk*' -o -name 'bk_*'

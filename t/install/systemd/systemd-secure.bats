@@ -68,7 +68,8 @@ feed_services() {
 	ssh bk2 usermod -aG bk-users alice
 	ssh bk3 'mkdir /var/log/many
 	    echo COMMAND=bk-add results >/etc/bk/sub-jobs.env
-	    systemctl enable --now bk-ship@app bk-add@one bk-ship-dir@many bk-journal \
+	    echo LOG=one >/etc/bk/add-one.env
+	    systemctl enable --now bk-ship@app bk-ship@one bk-ship-dir@many bk-journal \
 		bk-listen.socket hub-sub@jobs'
 	feed_services before-securing
 

@@ -212,7 +212,7 @@ try_inetd() {
 		root "echo '$setting' >/etc/bk/ship-dir-app.env"
 		run -1 root 'systemctl restart bk-ship-dir@app'
 	done
-	wait_until 300 root "journalctl -t bk-add | grep \"but got '30d'\""
+	wait_until 300 root "journalctl -t bk-ship | grep \"'30d'\""
 }
 
 # cannot_start UNIT...: status names exactly these units.
@@ -222,14 +222,14 @@ cannot_start() {
 }
 
 @test "status names each service with a rejected option, until it starts or is dismissed" {
-	local shippers=(bk-add@app bk-journal bk-ship-dir@app bk-ship@app own)
+	local shippers=(bk-journal bk-ship-dir@app bk-ship@app bk-ship@gone own)
 	boot_cluster
 	printf '%s\n' '[Service]' EnvironmentFile=/etc/bk/journal.env \
 	    'ExecStart=/usr/local/bin/bk-ship -F $LIMITS own /var/log/app.log' |
 	    root 'cat >/etc/systemd/system/own.service'
 	root "mkdir /var/log/app; echo line | tee /var/log/app.log /var/log/app/a.log
 	    cd /etc/bk
-	    echo LIMITS=--keep-tme 30d | tee {add-app,journal,listen,ship-dir-app}.env
+	    echo LIMITS=--keep-tme 30d | tee {add-app,add-gone,journal,listen,ship-dir-app}.env
 	    printf '%s\n' COMMAND=cat OPTIONS=--bad >sub-jobs.env
 	    systemctl start bk-listen ${shippers[*]} hub-sub@jobs || :"
 	for unit in "${shippers[@]}" hub-sub@jobs; do
@@ -240,13 +240,13 @@ cannot_start() {
 	run -64 user 'sudo bk-ship --keep-tme 30d typed /var/log/app.log'
 	cannot_start bk-listen "${shippers[@]}"
 
-	root 'systemctl disable --now bk-add@app
+	root 'systemctl disable --now bk-ship@gone
 	    cd /etc/bk
 	    echo LIMIT=--keep-time 30d | tee {add-app,journal,listen,ship-dir-app}.env
 	    printf "%s\n" COMMAND=cat OPTION=--bad >sub-jobs.env
 	    systemctl restart bk-listen bk-journal bk-ship@app own hub-sub@jobs'
-	cannot_start bk-add@app bk-ship-dir@app
-	root 'systemctl start bk-ship-dir@app; bk-ledger cluster dismiss one:bk-add@app.service'
+	cannot_start bk-ship@gone bk-ship-dir@app
+	root 'systemctl start bk-ship-dir@app; bk-ledger cluster dismiss one:bk-ship@gone.service'
 	cannot_start
 	for unit in bk-listen bk-journal bk-ship{,-dir}@app; do
 		soon_prints 'LIMIT; did you mean LIMITS?' \
@@ -260,12 +260,14 @@ cannot_start() {
 	run -66 root 'bk-ledger cluster -n dismiss one'
 
 	# The instances for single connections share one record.
-	root 'systemctl cat bk-receive@ | sed "s,/bk-add .*,/bk-listen --keep-tme 1d log -," >/tmp/unit
-	    mv /tmp/unit /etc/systemd/system/bk-receive@.service
+	root 'cd /etc/systemd/system
+	    printf "%s\n" [Socket] ListenStream=127.0.0.1:5140 Accept=yes >each.socket
+	    printf "%s\n" [Service] StandardInput=socket StandardOutput=journal \
+		"ExecStart=/usr/local/bin/bk-listen --keep-tme 1d log -" >each@.service
 	    systemctl daemon-reload
-	    systemctl start bk-receive.socket
+	    systemctl start each.socket
 	    cat </dev/tcp/127.0.0.1/5140; cat </dev/tcp/127.0.0.1/5140'
-	prints one:bk-receive@ 'bk-ledger cluster -n dismiss one'
+	prints one:each@ 'bk-ledger cluster -n dismiss one'
 }
 
 @test "the service's cluster is restored from its nightly backup, and all units run again" {

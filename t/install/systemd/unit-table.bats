@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Compares the tables of units in bk-operate(7) and bk-upgrade(7) with the unit files.
+# Compares the table of units in bk-operate(7) with the unit files.
 # suite: ops
 
 # shellcheck disable=SC2154 # variables of common.bash
@@ -11,7 +11,7 @@ row() {
 }
 
 @test "the manual lists every unit with its settings file and variables" {
-	sed -n '/^\.Ss The [a-z]* units/,/^\.El/p' "$top"/man/bk-{operate,upgrade}.7 |
+	sed -n '/^\.Ss The systemd units/,/^\.El/p' "$top/man/bk-operate.7" |
 	    tr -d '()' | awk -F ' Ta ' '/^\.It [a-z]/ { print substr($1, 5), $3, $4 }' >table
 	while read -ra words; do
 		row "${words[@]}"

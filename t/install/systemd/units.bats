@@ -139,10 +139,11 @@ fails_to_start() {
 # exec_shipper UNIT HOST: execs the command of the unit, or of its instance "app", as
 # an unprivileged user of the unit's groups on a machine with this host name.
 exec_shipper() {
-	local command groups
+	local command groups log
 	command=$(sed -n 's,^ExecStart=[^ ]*/,,p' "$1.service" | sed 's/%i/app/g; s/%%/%/g')
 	groups=$(sed -n 's/^SupplementaryGroups=\(.*\) bk-users$/\1/p' "$1.service")
-	FILE=$dir/$2.txt with_journal unshare --uts sh -ec "hostname $2
+	log=$(sed -n 's/^Environment=.* LOG=//p' "$1.service" | sed 's/%i/app/; s/%%/%/')
+	FILE=$dir/$2.txt LOG=$log with_journal unshare --uts sh -ec "hostname $2
 	    exec setpriv --reuid=nobody --regid=nogroup --groups=$groups $command"
 }
 
@@ -163,8 +164,6 @@ has_text() {
 		start "$host" exec_shipper bk-ship@ "$host"
 		wait_until 60 has_text "app.$host" "from $host"
 	done
-	start old exec_shipper bk-add@ web1
-	wait_until 60 has_text app 'from web1'
 
 	chmod -R a+rX journal
 	start journal exec_shipper bk-journal web1

@@ -2,7 +2,7 @@
 # on a machine where every supplied unit runs.
 # shellcheck shell=bash disable=SC2154 # boot sets $step
 
-clients=(bk-add@app bk-ship@app bk-journal hub-sub@jobs)
+clients=(bk-ship@copy bk-ship@app bk-journal hub-sub@jobs)
 received=/var/lib/hub-sub-jobs/received
 
 # section TITLE: prints the source of this section of the installed pages, unescaped.
@@ -107,6 +107,7 @@ enable_all_units() {
 	journalctl -q --rotate --vacuum-size=1
 	: >published
 	: >/var/log/app.log
+	printf '%s\n' FILE=/var/log/app.log LOG=app >/etc/bk/add-copy.env
 	cat >/etc/bk/sub-jobs <<-'END'
 		#!/bin/sh
 		read -r message
@@ -120,7 +121,7 @@ enable_all_units() {
 	systemctl restart bk-cluster
 	hub-sub -s jobs -c 0 jobs
 	hub-sub -s audit -c 0 jobs
-	units=(bk-replicate bk-compact.timer bk-add@app bk-journal hub-sub@jobs "$@")
+	units=(bk-replicate bk-compact.timer bk-ship@copy bk-journal hub-sub@jobs "$@")
 	# A reload of systemd takes seconds, and the page's command causes one anyway.
 	systemctl -q enable --no-reload "${units[@]}"
 	follow quoted 'Collecting logs from many machines' 'systemctl enable'

@@ -73,25 +73,16 @@ follow advice 'bookie b2 is down' 2
 systemctl start bk-replicate
 works
 
-# A shipper's unit, and then a shipper without one, wait for another writer.
+# A shipper waits for another writer.
 echo first >first.log
-echo second >/var/log/web.log
 echo third >third.log
-bk-add -F web first.log &
-first=$!
-within 180 has_line web first
-systemctl -q enable --now bk-add@web
-follow advice 'ships nothing to log web'
-within 180 stores web.guest /var/log/web.log
-kill $first
-wait $first
-bk-add -F mail first.log &
+bk-ship -F mail first.log &
 within 180 has_line mail first
-bk-add -F mail third.log &
+bk-ship -F mail third.log &
 follow advice 'ships nothing to log mail'
 within 180 stores mail.guest.third.log third.log
 # A second shipper of the same file is not needed.
-bk-add -F mail first.log &
+bk-ship -F mail first.log &
 follow advice 'ships nothing to log mail' 2
 recovers
 stores mail first.log

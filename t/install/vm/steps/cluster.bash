@@ -18,9 +18,9 @@ seq 100 >/var/log/app.log
 printf '#!/bin/sh\ncat >>received\n' >/etc/bk/sub-jobs
 chmod +x /etc/bk/sub-jobs
 hub-sub -s jobs -c 0 jobs
-systemctl enable --now bk-add@app hub-sub@jobs
+systemctl enable --now bk-ship@app hub-sub@jobs
 runuser -u member -- hub-pub -m work jobs
-within 120 stores app /var/log/app.log
+within 120 stores app.guest /var/log/app.log
 within 120 grep -qsx work /var/lib/hub-sub-jobs/received
 
 systemctl enable --now bk-bookied@b2 bk-bookied@b3
@@ -28,5 +28,5 @@ runuser -u member -- bk-add -E 3 -m copies three
 systemctl start bk-compact.service
 bk-ledger status
 
-systemctl stop bk-add@app hub-sub@jobs bk-cluster
+systemctl stop bk-ship@app hub-sub@jobs bk-cluster
 within 60 no_daemon_runs

@@ -1,13 +1,14 @@
-# bk-add@ ships a growing file exactly once across three power cuts. Each cut removes
+# bk-ship@ ships a growing file exactly once across three power cuts. Each cut removes
 # the unsynced end of the file, including lines that the log already has.
 # shellcheck shell=bash
 if [ ! -e cuts ]; then
 	begin
 	touch cuts seen /var/log/app.log
-	systemctl enable --now bk-cluster bk-add@app
+	printf '%s\n' LOG=app >/etc/bk/add-app.env
+	systemctl enable --now bk-cluster bk-ship@app
 	sync
 fi
-within 300 runs bk-bookied hub-relay bk-add@app
+within 300 runs bk-bookied hub-relay bk-ship@app
 run=$(($(wc -l <cuts) + 1))
 
 # has_shipped N: reads the log into "stored", which has line N of this run.

@@ -3,7 +3,7 @@
 begin
 touch /var/log/app.log
 systemctl enable --now bk-cluster
-systemctl enable --now bk-bookied@b2 bk-replicate bk-add@app bk-journal
+systemctl enable --now bk-bookied@b2 bk-replicate bk-ship@app bk-journal
 bk-add -m kept other
 dpkg -P bk-bookie bk-hub bk-tools >/dev/null
 no_daemon_runs

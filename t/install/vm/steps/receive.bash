@@ -1,5 +1,5 @@
-# The supplied socket unit and inetd line of bk-add store the lines of concurrent senders
-# that connect and leave during an outage.
+# The supplied inetd line of bk-add stores the lines of concurrent senders that connect
+# and leave during an outage.
 # shellcheck shell=bash
 
 has_all_lines() {
@@ -27,10 +27,7 @@ receive_through_outage() {
 }
 
 begin
-systemctl start bk-cluster bk-receive.socket
-receive_through_outage
-systemctl stop bk-receive.socket
-
+systemctl start bk-cluster
 cp /usr/share/doc/bk-tools/examples/bk-add/inetd.conf /etc/inetd.conf
 systemctl restart inetd
 receive_through_outage
