@@ -1,0 +1,274 @@
+#!/usr/bin/env bats
+# Runs lib/check-upgrade on a temporary root directory.
+# bats file_tags=quick
+
+# shellcheck disable=SC2016,SC2154 # text for other shells; variables of common.bash
+load ../lib/shell/common
+
+units=/etc/systemd/system
+
+# put PATH LINE...: writes a file of the root directory.
+put() {
+	mkdir -p "root${1%/*}"
+	printf '%s\n' "${@:2}" >"root$1"
+}
+
+# link TARGET PATH
+link() {
+	mkdir -p "root${2%/*}"
+	ln -s "$1" "root$2"
+}
+
+# put_script PATH <TEXT
+put_script() {
+	install -D /dev/stdin "root$1"
+}
+
+check() {
+	DPKG_ROOT=$dir/root sh "${script:-$top/lib/check-upgrade}" "${1:-upgrade}" 0.7.0 2>&1
+}
+
+accepts() {
+	run -0 check
+	[ -z "$output" ] || fail "$output"
+}
+
+# refuses PLACE...: the check reports exactly these places.
+refuses() {
+	run -1 check
+	diff <(printf '%s\n' "$@" | sort) <(sed '1d; $d; s/: .*//' <<<"$output" | sort)
+}
+
+# refuses_each_line PATH
+refuses_each_line() {
+	local places
+	mapfile -t places < <(seq -f "$1:%g" "$(wc -l <"root$1")")
+	refuses "${places[@]}"
+}
+
+@test "a new system and the supplied files are accepted" {
+	mkdir root
+	accepts
+	mkdir -p root$units root/etc/{bk,cron.d}
+	cp "$top"/*/etc/*.service root$units
+	cp "$top/bk-bookied/etc/crontab" root/etc/cron.d/bk
+	sed 's/^#\([a-z]\)/\1/' "$top/bk-bookied/etc/config" >root/etc/bk/config
+	sed 's/^#\([0-9]\)/\1/' "$top"/*/etc/inetd.conf >root/etc/inetd.conf
+	accepts
+}
+
+@test "commands that only resemble an old spelling are accepted" {
+	put_script /etc/cron.daily/jobs <<-'END'
+		tail -F x | bk-add log
+		bk-add log < <(tail -F x)
+		bk-add log && foo --resume
+		bk-add log; foo -F
+		bk-add log 2>&1 | grep -F error
+		bk-add log "$(grep -F x list)" `ls -F`
+		bk-add -- --resume -F
+		bk-add -m -F log
+		bk-add -qm '--resume' log
+		bk-add --message --follow log
+		bk-add --message=--follow -dF -mFailed log
+		bk-add -m 'bk-add --resume has failed' log
+		bk-add --reuse-ledger --line-time --multiline --wait --fram log
+		bk-add log # bk-add -F log file
+		# bk-add -F log file \
+		bk-ship -F --rotated old --exclude '*.gz' --linger 1s log file
+		bk-journal -F --lin 1s log -- --merge -o json
+		bk-read -F --match 'app.*' --grep --a
+		hub-sub --resume -s jobs topic -- grep -F --l
+		bk-ledger cluster status
+		bk-ledger show cluster upgrade
+		bk-ledger check --a
+		my-bk-add --resume; bk-add.sh -F
+		echo bk-add --resume is gone
+		notify 'bk-add --resume has failed'
+		grep bk-add -F file
+		ssh other bk-add -F log file
+		flock /run/lock/bk-add tail -F x
+		systemd-cat -t bk-add bk-ship -F log file
+		unused='bk-add --resume log file'
+	END
+	put /etc/crontab '* * * * * root bk-add log%--resume -F' '# * * * * * root bk-add -F a b'
+	accepts
+}
+
+@test "an old spelling is found however the command is written" {
+	put_script /etc/cron.daily/jobs <<-'END'
+		bk-add --resume log file
+		/usr/local/bin/bk-add log file --res
+		"/usr/bin/bk-add" '--follow' log file
+		bk-add -qvF log file
+		bk-add -d , -F log file
+		bk-add --listen=udp://:514 log
+		bk-add --linger 1s log
+		bk-add "log.$(hostname)" --resume file
+		bk-add log.`hostname` --resume file
+		bk-add --multiline='^(a|b) #' -F log file
+		bk-add log file 2>&1 --resume>out
+		cd / && TZ=UTC nice -n 5 flock -n /run/lock/x bk-add --resume log file || true
+		if ! sudo -u bk bk-add --resume log file; then exit 1; fi
+		su bk -c 'cd /; bk-add --resume log file'
+		sh -ec "TZ=UTC bk-add --resume log 'a b'"
+		echo "$(bk-add --resume log file)"
+		hub-sub -s jobs topic -- bk-add --resume log file
+		bk-ledger cluster upgrade
+		bk-ledger -C /etc/bk/other cluster -y upgrade
+		bk-read --j log
+		bk-ledger compact --r=1M
+	END
+	refuses_each_line /etc/cron.daily/jobs
+}
+
+@test "the report gives the file, the line and the replacement" {
+	put /etc/cron.d/logs MAILTO=root '@hourly root bk-add --resume app /var/log/app.log' \
+	    '0 * * * * root bk-add -F --journal journal' '@reboot bk bk-add --lis udp://:514 syslog'
+	run -1 check
+	diff - <(echo "$output") <<-'END'
+		bk: this release would stop these services or jobs:
+		/etc/cron.d/logs:2: bk-add --resume: use "bk-ship --plain [-F] NAME FILE"
+		/etc/cron.d/logs:3: bk-add --journal: use "bk-journal [-F] NAME"
+		/etc/cron.d/logs:4: bk-add --lis: use "bk-listen NAME ADDRESS..."
+		bk: nothing is installed; make these changes, or set BK_FORCE_UPGRADE=1
+	END
+}
+
+@test "BK_FORCE_UPGRADE overrides a refusal, and an aborted upgrade is not checked" {
+	put /etc/crontab '@daily root bk-add --resume app file'
+	run -1 check install
+	BK_FORCE_UPGRADE=0 run -1 check
+	BK_FORCE_UPGRADE=1 run -0 check
+	[[ $output = */etc/crontab:1:* ]]
+	prints_nothing check abort-upgrade
+}
+
+@test "continuation lines, variables, CRLF, a BOM and a missing newline hide nothing" {
+	printf '%s\r\n' '#!/bin/sh' 'bk-add \' '  --resume\' ' log file' 'bk-add log file -F' |
+	    put_script /etc/cron.hourly/a
+	printf '\xef\xbb\xbfbk-add -F log file' | put_script /etc/cron.weekly/b
+	put /etc/cron.d/c 'ADD = /usr/bin/bk-add' 'HOW="--resume"' '@daily root $ADD ${HOW} log file'
+	refuses /etc/cron.hourly/a:{2,5} /etc/cron.weekly/b:1 /etc/cron.d/c:3
+}
+
+@test "every crontab and inetd.conf are read, but no file that cron ignores" {
+	local job='* * * * * root bk-add -F log file' name
+	for name in a.dpkg-old a.bak a~ .a '#a#'; do
+		put "/etc/cron.d/$name" "$job"
+		put_script "/etc/cron.daily/$name" <<<'bk-add -F log file'
+	done
+	put /etc/cron.daily/not-executable 'bk-add -F log file'
+	put /etc/inetd.conf '#5140 stream tcp wait nobody /usr/bin/bk-add bk-add --listen - log' \
+	    '5141 stream tcp nowait nobody /usr/bin/bk-add bk-add --wait --split log'
+	accepts
+
+	put /etc/crontab "$job"
+	put /etc/anacrontab '1 5 ship bk-add --resume log file'
+	put /var/spool/cron/crontabs/joe.doe "${job/root /}"
+	put /var/spool/cron/ann '@reboot bk-add -F log file'
+	put /etc/inetd.conf $'5140\tstream\ttcp\twait\tnobody\t/usr/bin/bk-add\tlogs --listen - log' \
+	    '5141 stream tcp wait nobody /usr/sbin/tcpd /usr/bin/bk-add --listen - log'
+	set -- /etc/{,ana}crontab:1 /var/spool/cron/{crontabs/joe.doe,ann}:1 /etc/inetd.conf:{1,2}
+	refuses "$@"
+	put /usr/sbin/crond
+	refuses "$@" /etc/cron.{d,daily}/a.{dpkg-old,bak}:1
+}
+
+@test "a unit's settings may have the options of its program" {
+	put /etc/bk/add-a.env '#OPTIONS=--history' ';OPTIONS=--history' LOG=--history \
+	    "OPTIONS='--line-time --multiline=^(a|b) --split --exclude x'" 'LIMITS=--keep-time 30d'
+	put /etc/bk/add-b.env OPTIONS=--history OPTIONS=
+	put /etc/bk/add-c.env.bak OPTIONS=--history
+	put /etc/bk/journal.env 'OPTIONS=--host web1 --linger 0'
+	put /etc/bk/listen.env 'OPTIONS=http://127.0.0.1:8514 --reuse-ledger --framing lines'
+	put /etc/bk/sub-jobs.env 'OPTIONS=--match x --retry-for 1h' 'COMMAND=bk-add results'
+	put /etc/bk/other.env OPTIONS=--history
+	accepts
+}
+
+@test "an option that a unit's program lacks is found in its settings and drop-in files" {
+	put /etc/bk/add-a.env FILE=/a $'OPTIONS=--multiline=^(a|b) --history\r'
+	put /etc/bk/add-b.env ' OPTIONS = "--split' '  --hist"'
+	put /etc/bk/ship-dir-a.env 'LIMITS=--keep-time 1d \' --reuse-ledger
+	put /etc/bk/journal.env "OPTIONS='--line-time'"
+	put /etc/bk/listen.env 'OPTIONS=--listen udp://:514'
+	put /etc/bk/sub-a.env 'OPTIONS=--retry 1s' 'COMMAND=/usr/bin/bk-add --resume log file'
+	put_script /etc/bk/sub-b <<<'bk-add --resume log file'
+	put $units/bk-ship@.service.d/a.conf '[Service]' 'Environment=A=b "OPTIONS=-q --history"'
+	put $units/bk-journal.service.d/a.conf '[Service]' EnvironmentFile=-/etc/default/journal
+	put /etc/default/journal OPTIONS=-T
+	refuses /etc/bk/{add-a.env:2,{add-b,ship-dir-a,journal,listen}.env:1,sub-a.env:{1,2},sub-b:1} \
+	    $units/bk-ship@.service.d/a.conf:2 /etc/default/journal:1
+	[[ $output = *'add-a.env:2: bk-ship --history: remove it'* ]]
+}
+
+@test "the administrator's units are read as systemd reads them" {
+	local old='ExecStart=/usr/bin/bk-add -F log file'
+	put $units/text.service 'Description=bk-add -F' "#$old" ";$old"
+	put $units/converted.service "$old"
+	put $units/converted.service.d/new.conf ExecStart= 'ExecStart=/usr/bin/bk-ship -F log file'
+	put $units/converted.service.d/old.conf.bak "$old"
+	put $units/own.service.bak "$old"
+	link /dev/null $units/masked.service
+	put $units/masked.service.d/a.conf "$old"
+	put $units/bk-add@.service.d/a.conf "$old"
+	put /usr/local/lib/systemd/system/bk-ship@.service "$old"
+	put /opt/bk-journal.service "$old"
+	link ../../../opt/bk-journal.service $units/bk-journal.service
+	accepts
+
+	put $units/a.service 'ExecStart=-/usr/bin/bk-add --multiline=(a|b) \' '# note' '-F log file'
+	put $units/b.service 'ExecStart=/usr/bin/bk-add $HOW log file' Environment=HOW=--resume
+	put $units/c.service 'ExecStartPre=/bin/sh -c "date; bk-ledger cluster upgrade"'
+	put $units/bk-ship@app.service.d/a.conf ExecStart= "$old"
+	put $units/bk-listen.service 'ExecStart=/usr/bin/bk-add --listen - log'
+	refuses $units/{{a,b,c,bk-listen}.service:1,bk-ship@app.service.d/a.conf:2}
+	UNITDIR=$units refuses $units/{{a,b,c}.service:1,bk-ship@app.service.d/a.conf:2}
+}
+
+@test "a removed unit is refused if it is enabled, unless it is masked or the administrator's" {
+	local one=$units/multi-user.target.wants/bk-add@app.service
+	local two=$units/sockets.target.wants/bk-receive.socket
+	put /lib/systemd/system/bk-add@.service 'ExecStart=/usr/bin/bk-add -F %i file'
+	put /etc/bk/add-app.env FILE=/srv/app.log
+	link /lib/systemd/system/bk-ship@.service "${one/add/ship}"
+	accepts
+
+	link /lib/systemd/system/bk-add@.service $one
+	link /lib/systemd/system/bk-receive.socket $two
+	refuses $one $two
+	[[ $output = *'LOG=app in /etc/bk/add-app.env, and enable bk-ship@app after the upgrade'* ]]
+	[[ $output = *'LOG=received '*' enable bk-listen.socket after the upgrade'* ]]
+
+	link /dev/null $units/bk-receive.socket
+	put $units/bk-add@.service 'ExecStart=/usr/bin/bk-ship -F %i file'
+	accepts
+}
+
+@test "a removed unit is refused while it runs" {
+	mkdir -p root/run/systemd/system
+	install -D /dev/stdin bin/systemctl <<<"#!/bin/sh"$'\n'"cat $dir/active"
+	PATH=$dir/bin:$PATH
+	: >active
+	accepts
+	echo 'bk-add@app.service loaded active running Store a log file' >active
+	refuses running
+	[[ $output = *'systemctl disable --now bk-add@app.service'* ]]
+}
+
+@test "a row of the table can test a value, a missing option and a setting" {
+	local script=$dir/script
+	sed "/^rules='/a config | shards=[0-9] | | raise it\nhub-sub | -s=old | !-y !--y[es] | add -y" \
+	    "$top/lib/check-upgrade" >script
+	put /etc/bk/config '# shards 1' 'shards 10' 'include more' 'include config'
+	put /etc/bk/more 'hub-relay.Shards = "2" # few' 'shards: 3'
+	put /var/spool/cron/crontabs/root '@daily hub-sub -s old t' '@daily hub-sub -ys old t' \
+	    '@daily hub-sub -s older t' '@daily hub-sub -sold --ye t'
+	refuses /etc/bk/more:{1,2} /var/spool/cron/crontabs/root:1
+}
+
+@test "the upgrade is refused if the check itself fails" {
+	install -D /bin/false bin/awk
+	PATH=$dir/bin:$PATH run -1 check
+	[[ $output = *'the check of the configuration failed'* ]]
+}
