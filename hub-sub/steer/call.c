@@ -30,7 +30,7 @@ call_failure(struct steering *s, enum bk_status status)
 	if (status != BK_EBADREQ)
 		return (bk_hubs_status_text(s->hubs, status));
 	s->gives_up = true;
-	return ("a hub is too old for this command; upgrade all hubs");
+	return ("the hub does not support this command; use hub-relay");
 }
 
 bool
