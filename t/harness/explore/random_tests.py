@@ -62,8 +62,8 @@ def all_tests(build: str) -> list[Test]:
              is_linked=True),
         *(Test(f"shipping/{name}", seed_after("t/random/shipping/run", name))
           for name in ("logrotate", "svlogd", "rotatelogs", "log4j", "counter")),
-        Test("reuse", seed_after("t/random/shipping/run", "--reuse-ledger", "logrotate")),
-        Test("ship", seed_after("t/random/shipping/run", "--ship", "logrotate")),
+        Test("plain", seed_after("t/random/shipping/run", "--plain", "logrotate")),
+        Test("records", seed_after("t/random/shipping/run", "--records", "logrotate")),
         Test("readme", seed_after("t/random/shipping/run", "readme")),
         Test("periods", seed_after("t/random/periods/run"), is_linked=True),
         Test("failover", seed_after("t/random/failover/run")),

@@ -1,7 +1,7 @@
 /*
  * fixed_hostname.c - a library that gives every machine the same host name.
  *
- * bk-add --resume stores its position under the host name, and the samples in
+ * bk-ship stores its position under the host name, and the samples in
  * t/upgrade must work on any machine.
  */
 #include <stdio.h>

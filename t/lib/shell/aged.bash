@@ -53,10 +53,6 @@ start_quiet_cluster() {
 	start_bookie b1 --gc-interval 1d
 }
 
-ship_history() {
-	ship "$1" --history
-}
-
 ship_new_lines() {
 	add_lines "$1"
 	ship "$1"
@@ -70,7 +66,7 @@ read_recent() {
 # those of the folder "new".
 compare_with_new_logs() {
 	local step limit
-	for step in ship_history ship_new_lines read_recent; do
+	for step in ship ship_new_lines read_recent; do
 		measure $step new
 		limit=$((2 * requests))
 		measure $step old

@@ -1,4 +1,4 @@
-# Helpers for the tests of bk-add --history. Load after rotation.bash.
+# Helpers for the tests of bk-ship's import of older files. Load after rotation.bash.
 # shellcheck shell=bash disable=SC2154
 
 # older NAME DAYS [COMPRESSOR]: writes standard input to a file of that age in logs.
@@ -33,29 +33,36 @@ expire() {
 	prints_nothing bk-read log
 }
 
-print_to_pipe() {
+# behind_gate COMMAND...: the command sends a request only when the test reads from "gate".
+behind_gate() {
 	[ -z "${descriptors-}" ] || ulimit -n "$descriptors"
-	exec "$@" >acks {acks}>&-
+	LD_PRELOAD=$build/t/preload/slow_sender.so exec "$@" {gate}>&-
 }
 
-# start_import N OPTION...: starts the process "add", and returns when it has stored N lines.
-# Nothing reads its further acknowledgements, so it stalls a few hundred lines later.
-# $log_name replaces the name of the log, and $descriptors limits the open files.
+count_imported() {
+	bk-read -q ${key:+--seal "$key"} --match '*' -o . 2>/dev/null | wc -c
+}
+
+# start_import N OPTION...: starts the process "add", and returns when it has stored N entries.
+# It stalls a few hundred entries later. $log_name replaces the name of the log, $key encrypts
+# it, and $descriptors limits the open files.
 start_import() {
-	local lines=$1
-	shift
-	[ -z "${acks-}" ] || exec {acks}>&-
-	rm -f acks
-	mkfifo acks
-	exec {acks}<>acks
-	start add print_to_pipe bk-add --history --window 50 -o "$(printf %4000s '')" "$@" \
-	    "${log_name-log}" ${file:+"$file"}
-	timeout 120 head -c $((lines * 4000)) <&"$acks" >/dev/null
+	local goal
+	goal=$(($(count_imported) + $1))
+	[ -z "${gate-}" ] || exec {gate}>&-
+	rm -f gate
+	mkfifo gate
+	exec {gate}<>gate
+	start add behind_gate bk-ship --plain --window 50 ${key:+--seal "$key"} "${@:2}" \
+	    "${log_name-log}" "$file"
+	until (($(count_imported) >= goal)); do
+		timeout 120 head -c $((3 * 4096)) <&"$gate" >/dev/null || return
+	done
 }
 
 # finish_import: lets that process continue, and waits for its end.
 finish_import() {
-	start drain dd if=acks of=/dev/null bs=64k
+	start drain dd if=gate of=/dev/null bs=64k
 	await add
 	local result=$status
 	stop drain

@@ -20,7 +20,7 @@ has_logs() {
 
 # resume PATTERN [OPTION...]: ships the matching files once, which must cause no warning.
 resume() {
-	run -0 bk-ship --plain 'a.%f' "$@"
+	run -0 bk-ship --plain "${@:2}" 'a.%f' "$1"
 	[ -z "$output" ]
 }
 

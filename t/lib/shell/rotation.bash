@@ -11,7 +11,7 @@ setup() {
 	file=logs/app.log
 }
 
-# resume [OPTION...]: runs bk-add --resume, which must succeed without a warning.
+# resume [OPTION...]: runs bk-ship, which must succeed without a warning.
 resume() {
 	run -0 bk-ship --plain "$@" log "$file"
 	[ -z "$output" ]

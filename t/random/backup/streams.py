@@ -34,10 +34,11 @@ class Stream:
 
     def start(self) -> None:
         self.process = Process(self.name, *self.command)
+        self.witness = self.process  # It prints the lines that are stored.
 
     def count_settled(self) -> int:
         """Return the number of lines that are acknowledged or uncertain."""
-        self.settled = max(self.settled, count_through_last(self.process))
+        self.settled = max(self.settled, count_through_last(self.witness))
         return self.settled
 
     def first_required(self) -> int:
@@ -83,12 +84,14 @@ class Stream:
 
 
 class Log(Stream):
+    program: tuple[str, ...] = ("bk-add", "-T")
+
     def __init__(self, name: str, *options: str, limits: Limits = Limits(),
                  is_encrypted: bool = False):
         self.key = ["--seal", f"{name}.key"] if is_encrypted else []
         if is_encrypted:
             output_of("bk-ledger", "keygen", f"{name}.key")
-        super().__init__(name, "bk-add", "--wait", "--fence", "-T", *self.key,
+        super().__init__(name, *self.program, "--wait", "--fence", *self.key,
                          *limits.options(), name, *options, limits=limits)
 
     def read(self) -> list[str]:
@@ -104,7 +107,7 @@ class Log(Stream):
             wait_until(lambda: "metadata store" in self.process.log(),
                        f"the writer of {self.name} to report the lost cluster")
             self.process.stop(signal.SIGKILL)
-            if count_through_last(self.process) == len(self.record.sent):
+            if count_through_last(self.witness) == len(self.record.sent):
                 raise Failure(f"{self.name} has acknowledged a line without a cluster")
         self.start()
         super().resume()
@@ -125,10 +128,23 @@ class AbandonedLog(Log):
 
 
 class ShippedLog(Log):
+    """bk-ship prints no acknowledgements, so a reader follows its log."""
+
+    program = ("bk-ship", "-F", "--plain", "--linger", "0")
+
     def __init__(self, name: str, *options: str):
         self.file = Path(f"{name}.txt")
         self.file.touch()
-        super().__init__(name, *options, "-F", str(self.file))
+        self.reader: Process | None = None
+        super().__init__(name, *options, str(self.file))
+
+    def start(self) -> None:
+        if self.reader is not None:
+            self.reader.stop(signal.SIGKILL)
+        super().start()
+        self.witness = self.reader = Process(f"{self.name}-reader", "bk-read", "-F",
+                                             "--wait", self.name)
+        self.reader.may_exit = True
 
     def write(self, data: bytes) -> None:
         with self.file.open("ab") as file:

@@ -42,12 +42,11 @@ class Writer:
 
     def __init__(self, name: str, *command: str, files: tuple[str, ...] = (),
                  host: Host | None = None, limits: Limits = Limits()):
-        step(f"start {' '.join(command)} -T {name}" + (f" on {host.name}" if host else "")
+        step(f"start {' '.join(command)} {name}" + (f" on {host.name}" if host else "")
              + f", keeping {limits}")
         self.name = name
         self.history = History(limits)
-        self.process = Process(name, *(host.enter if host else []), *command, "-T", name,
-                               *files)
+        self.process = Process(name, *(host.enter if host else []), *command, name, *files)
         self.sent = 0
         self.has_unknown_end = False  # whether the operator has had to give that up
         self.feeder: threading.Thread | None = None
@@ -143,13 +142,16 @@ class Writer:
 
 
 class LogWriter(Writer):
+    program: tuple[str, ...] = ("bk-add", "-T")
+
     def __init__(self, name: str, *options: str, files: tuple[str, ...] = (),
                  host: Host | None = None, limits: Limits = Limits()):
         self.quorums = [option for option in options if re.match("-[EWA]", option)]
         self.has_small_ledgers = "--roll-size" in options
         if limits != Limits():
             output_of("bk-ledger", "create", *limits.options(), *self.quorums, name)
-        super().__init__(name, "bk-add", *options, files=files, host=host, limits=limits)
+        super().__init__(name, *self.program, *options, files=files, host=host,
+                         limits=limits)
 
     def check_status(self, result: CompletedProcess[str]) -> None:
         """Allow the exit status 1 only for a gap that the reader has to report.
@@ -201,12 +203,23 @@ class LogWriter(Writer):
 
 
 class Shipper(LogWriter):
-    """Follows a file."""
+    """Follows a file, and counts the acknowledged lines in its metrics."""
+
+    program = ("bk-ship", "-F", "--plain")
 
     def __init__(self, name: str, limits: Limits):
         self.file = Path(f"{name}.txt")
         self.file.touch()
-        super().__init__(name, "-F", files=(str(self.file),), limits=limits)
+        self.stored = 0
+        super().__init__(name, "--metrics", f"unix:{name}.http", files=(str(self.file),),
+                         limits=limits)
+
+    def acknowledged(self) -> list[str]:
+        metrics = attempt("curl", "-s", "--max-time", "60", "--unix-socket",
+                          f"{self.name}.http", "http://localhost/metrics").stdout
+        if match := re.search(r"^bk_shipper_stored_lines_total (\d+)$", metrics, re.M):
+            self.stored = int(match[1])
+        return self.lines(0, self.stored)
 
     def write(self, data: bytes) -> None:
         with self.file.open("ab") as file:
@@ -219,7 +232,7 @@ class Shipper(LogWriter):
 class Publisher(Writer):
     def __init__(self, name: str, *options: str):
         output_of("hub-sub", "-s", "audit", "-c", "0", name)
-        super().__init__(name, "hub-pub", *options)
+        super().__init__(name, "hub-pub", "-T", *options)
 
     def verify(self) -> None:
         count = len(self.acknowledged())

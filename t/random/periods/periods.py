@@ -168,12 +168,13 @@ def ship(log: str, runs: int, *options: str) -> None:
     for first, end in zip([0, *ends], ends):
         with open(log, "a") as file:
             file.writelines(lines[first:end])
-        run("bk-add", "--resume", "--line-time", *options, log, log)
+        run("bk-ship", "--plain", "--line-time", *options, log, log)
 
 
 def follow(log: str, writers: list[subprocess.Popen[bytes]]) -> None:
     Path(log).write_text("".join(make_lines(log)))
-    writers.append(subprocess.Popen(["bk-add", "-q", "-F", "--line-time", log, log]))
+    writers.append(subprocess.Popen(
+        ["bk-ship", "-qF", "--plain", "--line-time", log, log]))
     deadline = time.monotonic() + 180
     while subprocess.getoutput(f"bk-read -n 1 {log}") != parse(log)[-1][1]:
         if time.monotonic() > deadline:
@@ -183,9 +184,10 @@ def follow(log: str, writers: list[subprocess.Popen[bytes]]) -> None:
 
 def store(writers: list[subprocess.Popen[bytes]]) -> None:
     ship("closed", 1)
+    run("bk-ledger", "close", "closed")
     ship("rolled", 3, "--roll-size", rng.choice(["10k", "80k"]))
-    ship("parked", 8, "--reuse-ledger")
-    ship("encrypted", 3, *KEY, *rng.choice(["", "--reuse-ledger"]).split())
+    ship("parked", 8)
+    ship("encrypted", 3, *KEY)
     follow("open", writers)
     follow("crashed", writers)
     writers[-1].kill()

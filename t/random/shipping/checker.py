@@ -1,6 +1,6 @@
 """Compares the stored lines with the written ones, and judges the warnings.
 
-The checker knows nothing about how bk-add finds files. Every line but the header is
+The checker knows nothing about how bk-ship finds files. Every line but the header is
 unique, so the content of the disk shows which lines must be stored.
 A line may be missing only if the scenario has destroyed it, and each gap in the log
 needs its own warning, which names the application's file and that kind of loss.
@@ -23,7 +23,7 @@ CERTAIN_LOSS = re.compile(r"^(?!.*\bmay\b).*\b(missing|lost|not stored)\b")
 
 @dataclass
 class Gap:
-    """Consecutive lines that were destroyed before bk-add had stored them."""
+    """Consecutive lines that were destroyed before bk-ship had stored them."""
 
     lines: list[bytes]
     # The gap includes lines of a file of which other lines are stored.
@@ -117,11 +117,11 @@ class Checker:
     def scan_disk(self, open_file: File | None = None) -> None:
         """Determine what the next check requires. The files must be at rest.
 
-        bk-add has had `open_file` open since the last check, so it can read that file
+        bk-ship has had `open_file` open since the last check, so it can read that file
         even after its deletion.
         """
         self.on_disk = lines_in(self.path.parent.rglob("*"))
-        # The last file that bk-add knows is gone, so it cannot tell what it missed.
+        # The last file that bk-ship knows is gone, so it cannot tell what it missed.
         self.has_doubt = self.newest is not None and self.newest not in self.on_disk
         self.required = self.on_disk.intersection(self.written()) - self.lost
         if self.has_doubt and not self.has_shown_rotated_file:
@@ -170,8 +170,8 @@ class Checker:
         begun = sum(any(line in counts for line in file.lines) for file in with_header)
         if any(counts[line] < begun for line in self.header):
             return f"{begun} files were stored, but not all of their headers"
-        prefixes = (f"bk-add: {self.path}: ", f"bk-ship: {self.path}: ")
-        texts = [text.removeprefix(prefix) for text in warnings for prefix in prefixes
+        prefix = f"bk-ship: {self.path}: "
+        texts = [text.removeprefix(prefix) for text in warnings for prefix in prefix
                  if text.startswith(prefix)]
         repeats = sum(max(0, counts[line] - max(1, self.stored.count(line)))
                       for line in set(banners))
@@ -222,7 +222,7 @@ class Checker:
     def accept(self, stored: list[bytes], warnings: list[str], has_failed: bool) -> None:
         """Check that each warning had a cause, and begin the next period.
 
-        A running bk-add may print its warning just after a check, so a cause also
+        A running bk-ship may print its warning just after a check, so a cause also
         counts for the following period. It may keep a deleted file open for longer, so
         a lost late write can be reported at any time.
         """
@@ -236,7 +236,7 @@ class Checker:
                 raise Failure(f"a report of a loss that did not happen: {warning}")
         if has_failed and not (warnings and (self.has_doubt or has_loss
                                              or lost & self.late)):
-            raise Failure("bk-add --resume exited 1, although no line can be missing")
+            raise Failure("bk-ship exited 1, although no line can be missing")
         self.had_doubt, self.had_loss, self.lost = has_doubt, has_loss, lost
         self.power_was_cut = False
         self.stored = stored

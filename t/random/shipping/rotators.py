@@ -53,7 +53,7 @@ class Rotator(ABC):
     claims_longer_names = False
     # The rotator deletes an empty file, and leaves its number unused.
     skips_number = False
-    # The pattern that --match must have, if the files need one.
+    # The pattern that bk-ship must get, if the files need one.
     pattern_of_files: str | None = None
 
     def __init__(self) -> None:

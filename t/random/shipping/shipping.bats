@@ -9,8 +9,7 @@ load ../../lib/shell/common
 ship() {
 	local seed
 	for seed in "${@:2}"; do
-		TMPDIR=$dir "$top/t/random/shipping/run" ${records:+--records} \
-		    ${reuse:+--reuse-ledger} ${program:+--ship} \
+		TMPDIR=$dir "$top/t/random/shipping/run" ${records:+--records} ${plain:+--plain} \
 		    "$1" "$seed" >steps 2>&1 3>&- 4>&- ||
 		    fail "$(grep -A 5 '^FAILED' steps; tail -n 180 steps)" || return
 	done
@@ -46,28 +45,18 @@ ship() {
 }
 
 # bats test_tags=release
-@test "each line is stored exactly once with --line-time and --multiline" {
+@test "each line is stored exactly once if the lines have times" {
 	local records=yes
-	ship logrotate 1 2
+	ship logrotate 1 2 4 5
 	ship svlogd 1
 	ship counter 4
 }
 
 # bats test_tags=release
-@test "each line is stored exactly once with --reuse-ledger" {
-	local reuse=yes
+@test "each line is stored exactly once with --plain" {
+	local plain=yes
 	ship logrotate 1 2 5
 	ship svlogd 1
-	records=yes ship counter 4
-}
-
-# bats test_tags=release
-@test "each line is stored exactly once by bk-ship" {
-	local program=bk-ship
-	ship logrotate 1 2 3
-	ship svlogd 1
-	records=yes ship logrotate 4 5
-	records=yes ship counter 4
 }
 
 # Each seed below fails with release 0.6.0 or has exposed a later fault.
@@ -104,12 +93,12 @@ ship() {
 	ship readme 1 {3..11}
 }
 
-# bk-add prints these notices if it happens to start in the middle of a rotation.
+# bk-ship prints these notices if it happens to start in the middle of a rotation.
 @test "the checker does not take the wait for a missing file as a report of a loss" {
 	new_cluster
 	start_bookies 3
-	start named bk-add -F app app.log
-	start matched bk-add -F --match 'app.log*' %f
+	start named bk-ship --plain -F app app.log
+	start matched bk-ship --plain -F %f 'app.log*'
 	wait_until 60 grep -q ' yet' named.log
 	wait_until 60 grep -q ' yet' matched.log
 	cat named.log matched.log |
@@ -132,13 +121,13 @@ print(judge.problem(b"a1 b1 d1 e1".split(), sys.argv[1:]) or "accepted")' "$@"
 }
 
 @test "the checker needs a warning for each gap, about that file and that kind of loss" {
-	local loss='bk-add: logs/app.log: lines may be missing from the log' other
+	local loss='bk-ship: logs/app.log: lines may be missing from the log' other
 	local tail="$loss or repeated: cannot resume at byte 3 of the input file"
 	local files="$loss: rotated files were deleted before they were read: 1"
 	[ "$(judge "$tail" "$files")" = accepted ]
 	[[ $(judge "$tail") = 'lost without a warning'* ]]
 	for other in "$files" "${tail/app.log/other.log}" \
-	    'bk-add: logs/app.log: the file was shortened or edited; continuing at byte 3'; do
+	    'bk-ship: logs/app.log: the file was shortened or edited; continuing at byte 3'; do
 		[[ $(judge "$other" "$files") = 'lost without a warning'* ]]
 	done
 	[[ $(judge "$tail" "${files/%1/0}") = 'lost without a warning'* ]]
@@ -158,7 +147,7 @@ print(judge.problem(stored, sys.argv[4:]) or "accepted")' "$@" 2>&1
 }
 
 @test "the checker lets a power cut repeat only a possible banner, once and with a warning" {
-	local warning='bk-add: logs/app.log: lines may be missing from the log or repeated'
+	local warning='bk-ship: logs/app.log: lines may be missing from the log or repeated'
 	[ "$(judge_cut a1 b2 'a1 b2 a1' "$warning")" = accepted ]
 	[[ $(judge_cut a1 b2 'a1 b2 a1') = 'repeated without a warning'* ]]
 	[[ $(judge_cut a1 b2 'a1 b2 a1 a1' "$warning" "$warning") = *'more than once'* ]]

@@ -15,7 +15,7 @@
  *    another history that leaves the same files, with the same inodes and times, but
  *    loses a line that rule 3 covers. One witness excuses one warning of a loss.
  * 5. The numbers of ledgers and of disk accesses are proportional to that of steps.
- * 6. With --match, a dormant file keeps its descriptor, and has no open log.
+ * 6. With a pattern, a dormant file keeps its descriptor, and has no open log.
  */
 #ifndef T_HISTORIES_HISTORY_H
 #define T_HISTORIES_HISTORY_H
@@ -34,8 +34,8 @@ enum rotator {
 
 struct setting {
 	enum rotator rotator;
-	bool follows;      /* -F instead of --resume. */
-	bool matches;      /* --match 'app*' instead of the file's path. */
+	bool follows;      /* -F instead of single runs. */
+	bool matches;      /* The pattern 'app*' instead of the file's path. */
 	bool starts_empty; /* The first run sees an empty file. */
 	bool has_records;  /* --multiline joins up to four lines. */
 	bool starts_with_header;

@@ -1,5 +1,5 @@
 /*
- * world.h - the surroundings of bk-add's file shipper, in memory.
+ * world.h - the surroundings of bk-ship, in memory.
  *
  * The shipper's own code runs from fileset.h down to fs.h. disk.c implements fs.h,
  * and logs.c implements shipper.h and stored.h. loop.c replaces the clocks and the

@@ -80,7 +80,7 @@ disk_use() {
 	bk-read some | cmp - <(grep . in)
 }
 
-@test "--resume continues after bulk input that spans several ledgers" {
+@test "a run continues after bulk input that spans several ledgers" {
 	cluster
 	log_lines 1 20000 >in
 	bk-ship --plain --roll-size 300k log in

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --listen stores the lines and datagrams of many senders in one log. senders.bats
+# bk-listen stores the lines and datagrams of many senders in one log. senders.bats
 # has the cases with nginx and the unit.
 # limit: 240 s
 # sanitizers
@@ -17,10 +17,10 @@ setup() {
 	tcp=/dev/tcp/127.0.0.1/$at udp=/dev/udp/127.0.0.1/$at
 }
 
-# start_receiver [OPTION...]: receives on TCP and UDP for the log "in".
+# start_receiver [OPTION|ADDRESS...]: receives on TCP and UDP for the log "in".
 start_receiver() {
 	start receiver with_ready_fd receiver.ready bk-listen --ready-fd 5 \
-	    "$@" in "tcp://127.0.0.1:$at" "udp://127.0.0.1:$at"
+	    in "tcp://127.0.0.1:$at" "udp://127.0.0.1:$at" "$@"
 	await_ready receiver
 }
 
@@ -114,7 +114,7 @@ is_closed() {
 
 # bats test_tags=extra
 @test "logger works over TCP, UDP and Unix sockets, and with octet counting" {
-	start_receiver --listen unix:stream --listen unixgram:datagram
+	start_receiver unix:stream unixgram:datagram
 	printf 'tcp%s\n' 1 2 | logger -n 127.0.0.1 -P "$at" -T
 	printf 'udp%s\n' 1 2 | logger -n 127.0.0.1 -P "$at" -d
 	printf 'counted%s\n' 1 2 | logger -n 127.0.0.1 -P "$at" -T --octet-count
@@ -231,7 +231,7 @@ for text in 'one', 'two\nValueError', 'three\nKeyError': logging.error(text)"
 
 @test "--with-sender prefixes each entry, after its time and its record are found" {
 	local day=2020-01-01T00:00
-	start_receiver --with-sender --line-time --multiline --listen unix:stream --listen unixgram:datagram
+	start_receiver --with-sender --line-time --multiline unix:stream unixgram:datagram
 	env printf '%s\n' "$day:01Z" ' at' "$day:0"{2,3}Z | socat -t 240 - "TCP:127.0.0.1:$at,bind=127.0.0.2"
 	printf '26 <13>1 %s' "$day:04Z" | send
 	echo "$day:05Z" | socat -t 240 - UNIX:stream
@@ -344,7 +344,7 @@ s.connect("keeper")
 os.dup2(socket.recv_fds(s, 1, 1)[1][0], 3)
 os.set_inheritable(3, True)
 os.environ.update(LISTEN_PID=str(os.getpid()), LISTEN_FDS="1")
-os.execlp("bk-add", "bk-add", "--ready-fd", "5", "--listen", "-", "in")'
+os.execlp("bk-listen", "bk-listen", "--ready-fd", "5", "in", "-")'
 	await_ready receiver
 }
 
@@ -472,7 +472,7 @@ print(total - total // 1000)' >sent
 
 # bats test_tags=extra
 @test "an outage blocks the senders on TCP and Unix sockets" {
-	start_receiver --listen unixgram:datagram
+	start_receiver unixgram:datagram
 	begin_outage
 	sender 'u = socket(AF_UNIX, SOCK_DGRAM)
 u.connect("datagram")
@@ -571,7 +571,7 @@ s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)
 s.bind(('127.0.0.1', $at))
 for _ in range(99): s.sendto(b'old', s.getsockname())
 os.dup2(s.fileno(), 0)
-os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
+os.execlp('bk-listen', 'bk-listen', 'in', '-')"
 	wait_until 60 has old
 	stop_receiver
 	grep 'before this process began to read' receiver.log
@@ -612,8 +612,8 @@ os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
 # bats test_tags=extra
 @test "inetd's wait mode serves lasting senders, and starts a successor after a stop" {
 	local kind to
-	printf '#!/bin/sh\necho $$ >%s/server\nexec %s -C %s --listen - in\n' \
-	    "$dir" "$(type -P bk-add)" "$BK_CONFIG" >serve
+	printf '#!/bin/sh\necho $$ >%s/server\nexec %s -C %s in -\n' \
+	    "$dir" "$(type -P bk-listen)" "$BK_CONFIG" >serve
 	chmod +x serve
 	for kind in 'stream tcp' 'dgram udp'; do
 		echo "127.0.0.1:$at $kind wait $(id -un) $dir/serve serve"
@@ -637,14 +637,12 @@ os.execlp('bk-add', 'bk-add', '--listen', '-', 'in')"
 		run -64 bk-listen in "$word"
 		[[ $output = *'is not tcp://HOST:PORT'* ]]
 	done
-	for word in -F --resume -mx -r -w -n --raw --unacked=x --framing=x --max-connections=0 file; do
+	for word in -F -T -mx -r -w -n --raw --unacked=x --framing=x --max-connections=0 file; do
 		run -64 bk-listen in "$word" unix:socket
 	done
 	run -64 bk-listen 7 unix:socket
-	run -0 bk-add --framing lines -m text in
-	[[ $output = *'no effect without --listen'* ]]
 	run -78 bk-listen in - </dev/null
-	start_receiver --listen unixgram:datagram
+	start_receiver unixgram:datagram
 	for word in {tcp,udp}"://127.0.0.1:$at" unixgram:datagram; do
 		run -71 bk-listen other unix:socket "$word"
 		[[ $output = *'address in use'* ]]

@@ -1,8 +1,9 @@
 #!/usr/bin/env bats
-# The memory of bk-add -F --match depends on the lines in flight, not on the number of files.
+# The memory of bk-ship -F depends on the lines in flight, not on the number of files.
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/stored
 
 # glibc fills each allocation, so the unused part of a buffer is resident too.
 use_small_pages
@@ -23,7 +24,7 @@ append() {
 	appended=$((appended + files * $("$@" | tee -a "${paths[@]}" | wc -l)))
 }
 
-is_stored() { [ "$(stat -c %s add.out)" = "$appended" ]; }
+is_stored() { has_stored "$appended"; }
 
 # kilobytes FIELD FILE: prints a field of a process's status.
 kilobytes() { awk -v field="$1:" '$1 == field { print $2 }' "$2"; }
@@ -31,7 +32,7 @@ kilobytes() { awk -v field="$1:" '$1 == field { print $2 }' "$2"; }
 # follow OPTION...: starts the shipper, and saves its status in the file "before".
 follow() {
 	append seq 2
-	start add bk-ship --plain -E 1 -F -o . "$@" 'a.%f' 'logs/*.log'
+	start add bk-ship --plain -E 1 -F --metrics unix:http "$@" 'a.%f' 'logs/*.log'
 	wait_until 120 is_stored
 	cat "/proc/${pid[add]}/status" >before
 }

@@ -80,17 +80,14 @@ shows() {
 	wait_until 60 shows stored_lines_total 3
 }
 
-@test "only the option enables the metrics, and --me still means --message" {
+@test "only the option enables the metrics" {
 	local address
 	address=127.0.0.1:${port[b1]}
 	echo "metrics $address" >>"$XDG_CONFIG_HOME/bk/config"
 	echo 1 >logs/x
 	bk-ship --plain a.x logs/x
-	bk-add --me 2 a.y
-	has 2
+	has 1
 	run -71 bk-ship --plain -F --metrics "$address" a.x logs/x
-	run -64 bk-add --metrics "$address" -m 3 a.y
-	[[ $output = *'needs --resume, -F or --listen'* ]]
 }
 
 # bats test_tags=root

@@ -60,23 +60,16 @@ survives_outage() {
 	survives_outage syslog.out
 }
 
-start_socket_unit() {
-	grep -x Accept=yes "$etc/bk-receive.socket"
+# start_per_connection: runs the command of the inetd line once for each connection.
+start_per_connection() {
 	start systemd systemd-socket-activate --accept --inetd -l "127.0.0.1:$at" \
-	    -E BK_CONFIG -E HOME -E "$(sed -n 's/^Environment=//p' "$etc/bk-receive@.service")" \
-	    sh -c "$(sed -n 's,^ExecStart=[^ ]*/,exec ,p' "$etc/bk-receive@.service")"
-}
-
-# bats test_tags=extra
-@test "the socket unit's command stores concurrent senders through an outage" {
-	start_socket_unit
-	survives_outage systemd.log
+	    -E BK_CONFIG -E HOME sh -c "exec $(grep -v '^#' "$etc/inetd.conf" | cut -f 7)"
 }
 
 # bats test_tags=extra
 @test "more waiting senders than the store admits clients do not lock out the bookie" {
 	local i
-	start_socket_unit
+	start_per_connection
 	wait_until 60 listens "$at"
 	stop b1
 	for i in {1..140}; do echo "$i" >"/dev/tcp/127.0.0.1/$at"; done

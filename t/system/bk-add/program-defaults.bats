@@ -37,29 +37,13 @@ is_refused() {
 }
 
 # bats test_tags=root
-@test "bk-journal gives entries their own times, and bk-add --journal the time of storing" {
+@test "bk-journal gives entries their own times" {
 	local received
 	start_journald
 	journal_say early
 	(with_journal bk-journal -q own -- -t test)
-	(with_journal bk-journal storing -- -t test)
 	received=$(($(journal_ctl -t test -o json | jq -r .__REALTIME_TIMESTAMP) / 1000))
 	[ "$(bk-read -o %T own)" -eq "$received" ]
-	[ "$(bk-read -o %T storing)" -gt "$received" ]
-}
-
-# bats test_tags=root
-@test "bk-journal and bk-add --journal continue after each other" {
-	start_journald
-	journal_say one
-	(with_journal bk-journal -q log)
-	journal_say two
-	(with_journal bk-journal log)
-	start shipper with_journal bk-journal -F log
-	journal_say three
-	wait_until 60 has_journal log
-	stop shipper
-	[ "$status" -eq 0 ]
 }
 
 # bats test_tags=quick
@@ -73,7 +57,6 @@ is_refused() {
 	    bk-journal -F log -- --until today
 	is_refused 'with bk-journal: give -F' bk-journal log -- -f
 	is_refused 'a cursor in bk-journal' bk-journal log -- -n 1 --cursor x
-	is_refused 'with --journal: use -F instead of --resume' bk-journal log -- -f
 }
 
 # bats test_tags=quick

@@ -258,7 +258,7 @@ is_writing() { compgen -G "$1/data/current/*.log.new" && [ -n "$(entry_logs "$1"
 	start_bookies 1
 	run -0 bk-ledger compact --recompress -n
 	run -1 grep recompress b1.log
-	bk-ledger compact --r 3M
+	bk-ledger compact --rate 3M
 	[ "$(bk-ledger compact --status -o %R)" -eq 3145728 ]
 }
 

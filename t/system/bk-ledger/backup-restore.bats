@@ -94,9 +94,9 @@ everything() {
 	bk-ledger backup saved
 	replace_cluster 1
 	seq 21 90 >file
-	start shipper bk-ship --plain -F -o '%s\n' other file
+	start shipper bk-ship --plain -F other file
 	start_hub h1
-	wait_until 60 grep -qx 90 shipper.out
+	wait_until 60 eval 'bk-read other | grep -qx 90'
 	wait_until 60 sh -c 'bk-ledger restore saved 2>&1 | grep -q "stop the shipper other@"'
 	run -73 bk-ledger restore saved
 	[[ $output = *"stop hub-relay (process ${pid[h1]} "*'has data (1 log(s)'* ]]

@@ -5,6 +5,7 @@
 # files: in memory
 
 load ../../lib/shell/common
+load ../../lib/shell/stored
 load ../../lib/shell/journal
 
 # All programs, including ZooKeeper, share a clock that the tests can set.
@@ -38,9 +39,9 @@ pass() {
 # ship ARGUMENT...: starts a shipper, and waits until it has stored a new line of logs/x.
 ship() {
 	echo "line $((++shipped))" >>logs/x
-	start add env --default-signal=HUP bk-ship --plain -vv -F -T --host web1 "$@"
+	start add env --default-signal=HUP bk-ship --plain -vv -F --metrics unix:http --host web1 "$@"
 	wait_until 60 grep -q 'registered with logs\|cannot register' add.log
-	wait_until 60 grep -q . add.out
+	wait_until 60 has_stored '[1-9][0-9]*'
 }
 
 # are_dead NAME...: the metrics name exactly these shippers.
@@ -97,17 +98,17 @@ has_no_record() {
 
 @test "SIGTERM, SIGINT and SIGHUP leave no record, but another signal does" {
 	for signal in TERM INT HUP; do
-		ship --match 'logs/*' 'a.%f'
+		ship 'a.%f' 'logs/*'
 		stop add "$signal"
 		has_no_record
 	done
-	ship --match 'logs/*' 'a.%f'
+	ship 'a.%f' 'logs/*'
 	stop add ALRM
 	pass 61
 	are_dead "a.*@web1:$dir/logs/*"
 }
 
-@test "a pattern of dormant files has one record, which only its own --resume clears" {
+@test "a pattern of dormant files has one record, which only its own single run clears" {
 	mkdir other
 	echo 1 | tee logs/{x,y,z} other/w
 	touch -d '2 days ago' logs/*
@@ -127,7 +128,7 @@ has_no_record() {
 
 @test "a later writer or the deletion of the log clears the finding, but a recovery does not" {
 	local remedy
-	for remedy in 'bk-ship --plain -m note app' 'bk-add --host web2 app logs/x' \
+	for remedy in 'bk-add -m note app' 'bk-ship --host web2 app logs/x' \
 	    'bk-ledger delete -y app'; do
 		ship app logs/x
 		stop add KILL
@@ -153,7 +154,7 @@ has_no_record() {
 }
 
 @test "a shipper without files is named, and special characters in its name are escaped" {
-	start add bk-ship --plain -vv -F --host web1 $'logs/"\'\n\xff$(touch run)*' 'a.%f'
+	start add bk-ship --plain -vv -F --host web1 'a.%f' $'logs/"\'\n\xff$(touch run)*'
 	wait_until 60 grep -qa 'registered without logs' add.log
 	stop add KILL
 	pass 61
@@ -200,10 +201,10 @@ crash_is_reported() {
 @test "a listener is named after a kill, and not after a stop" {
 	for signal in TERM KILL; do
 		has_no_record
-		start add bk-listen -vv -T --host web1 app "unix:$dir/socket"
+		start add bk-listen -vv --metrics unix:http --host web1 app "unix:$dir/socket"
 		wait_until 60 grep -q 'registered with' add.log
 		echo line | socat -u - "UNIX-CONNECT:$dir/socket"
-		wait_until 60 grep -q . add.out
+		wait_until 60 has_stored '[1-9][0-9]*'
 		stop add "$signal"
 	done
 	pass 61

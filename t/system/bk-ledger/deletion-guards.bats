@@ -140,7 +140,7 @@ wipe() {
 	prints_nothing find b1 -type f
 }
 
-@test "bk-add --resume finds its position behind a deleted ledger" {
+@test "bk-ship finds its position behind a deleted ledger" {
 	echo a >file
 	bk-ship --plain shipped file
 	bk-add -m other shipped
@@ -172,7 +172,7 @@ wipe() {
 	[ "$(bk-read "$first")" = one ]
 }
 
-@test "bk-add --resume does not continue an encrypted log without the key" {
+@test "bk-ship does not continue an encrypted log without the key" {
 	bk-ledger keygen key
 	echo a >file
 	bk-ship --plain --seal key shipped file

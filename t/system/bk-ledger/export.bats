@@ -80,7 +80,7 @@ live_writer() {
 	bk-ledger keygen key
 	install -m 600 <(echo hunter2) pw
 	seq 1 100 >app.log
-	add --seal key --password-file pw --resume app app.log
+	bk-ship -E 1 --seal key --password-file pw app app.log
 	(umask 077; bk-ledger export app >saved)
 	export BK_CLUSTER=local:$dir/other
 	start_bookie b2
@@ -88,7 +88,7 @@ live_writer() {
 	bk-ledger import first <saved
 	bk-ledger export first | bk-ledger import app
 	seq 101 200 >>app.log
-	add --seal key --password-file pw --resume app app.log
+	bk-ship -E 1 --seal key --password-file pw app app.log
 	bk-read --seal key app | cmp - app.log
 	bk-read --seal key --verify app
 	run -77 bk-read app

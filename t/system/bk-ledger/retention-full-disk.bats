@@ -36,21 +36,21 @@ recovers() {
 }
 
 # bats test_tags=slow
-@test "truncate --size frees a disk that bk-add -F has filled" {
+@test "truncate --size frees a disk that bk-ship -F has filled" {
 	fill_by_following
 	[ -n "$(bk-ledger truncate -y --size 2M app)" ]
 	recovers
 }
 
 # bats test_tags=slow
-@test "truncate --older frees a disk that bk-add -F has filled" {
+@test "truncate --older frees a disk that bk-ship -F has filled" {
 	fill_by_following
 	[ -n "$(bk-ledger truncate -y --older 1ms app)" ]
 	recovers
 }
 
 # bats test_tags=slow
-@test "--keep-size frees a disk that bk-add -F has filled" {
+@test "--keep-size frees a disk that bk-ship -F has filled" {
 	fill_by_following
 	bk-ledger set --keep-size 2M app
 	recovers

@@ -113,9 +113,9 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 	bk-ledger create --keep-time 1ms log
 	for i in {1..40}; do
 		echo "$i" >>app.log
-		bk-ship --plain -T log app.log >>stored
+		[ "$(bk-ship -n log app.log | grep ^bytes)" = "bytes $((${#i} + 1))" ]
+		prints_nothing bk-ship --plain log app.log
 	done
-	seq 40 | cmp - stored
 	wait_until 60 log_is ''
 	wait_until 60 has_one_ledger
 }

@@ -152,14 +152,13 @@ short_journal() {
 	shows '1 3 5' -f host.1
 }
 
-@test "--journal excludes other output options, and --j still means --json" {
+@test "--journal excludes other output options" {
 	bk-add -m a log
 	for option in -J -o%s -0 -d: -r --raw; do
 		run -64 bk-read --journal "$option" log
 		[[ $output == *'--journal sets the output format'* ]]
 	done
-	for option in --j --js; do
-		bk-read "$option" log | jq -e '.payload == "a"'
-	done
+	run -64 bk-read --j log
+	[[ $output = *'--j is ambiguous; write one of '*--journal* && $output = *--json* ]]
 	[ "$(bk-read --complete -- --jo | cut -f 1)" = --journal ]
 }

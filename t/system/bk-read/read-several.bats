@@ -220,7 +220,7 @@ opens_of_cursor() {
 @test "the cursor file of many logs is not read and written for each of them" {
 	mkdir in
 	for i in {1..60}; do echo "$i" >"in/$i"; done
-	add --resume --match "$PWD/in/*" log.%f
+	bk-ship --plain -E 1 log.%f "$PWD/in/*"
 	for options in '-n 1' '--merge -n 1' '-c 1'; do
 		rm -f cursor
 		# shellcheck disable=SC2086 # The options are split on purpose.

@@ -7,6 +7,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../lib/shell/common
+load ../../lib/shell/stored
 load ../../lib/shell/damage
 load ../../lib/shell/disks
 load ../../lib/shell/examples
@@ -322,8 +323,8 @@ run_cron_job() {
 	kill -CONT "${pid[b1]}"
 	stop ship
 	# The record of this shipper gets a time far from the present.
-	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-ship --plain -F -T other app.old
-	wait_until 60 test -s dead.out
+	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-ship --plain -F --metrics unix:http other app.old
+	wait_until 60 has_stored '[1-9][0-9]*'
 	stop dead KILL
 	collector c1
 	fires ShipperDead

@@ -4,6 +4,7 @@
 # suite: ops
 
 load ../../lib/shell/common
+load ../../lib/shell/stored
 load ../../lib/shell/examples
 
 # Starts the bookies b1 to b3 and the hub h1, which has an unreachable remote
@@ -297,8 +298,8 @@ is_up() {
 	start generate_load generate_load
 	start_late_shipper
 	# The record of this shipper gets a time far from the present.
-	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-ship --plain -F -T app app.txt
-	wait_until 60 test -s dead.out
+	LD_PRELOAD=$build/t/preload/clock_jump.so start dead bk-ship --plain -F --metrics unix:http app app.txt
+	wait_until 60 has_stored '[1-9][0-9]*'
 	stop dead KILL
 	with_clock -3d bk-ledger backup saved
 	start_prometheus

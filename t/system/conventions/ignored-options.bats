@@ -18,11 +18,11 @@ setup() {
 	echo line >file
 	run -0 bk-ship --plain --keep-time 7d app.file file
 	[ -z "$output" ]
-	for options in '--keep-time 90d -m x app.file' '--keep-size 1G --resume app.file file' \
-	    '--keep-time none --wait -m x app.file' '--keep-size 2G --resume --match fil[e] app.%f'; do
+	for options in 'bk-add --keep-time 90d -m x app.file' 'bk-ship --keep-size 1G app.file file' \
+	    'bk-add --keep-time none --wait -m x app.file' 'bk-ship --keep-size 2G app.%f fil[e]'; do
 		set -f
 		# shellcheck disable=SC2086 # several words
-		set -- bk-add $options
+		set -- $options
 		set +f
 		run -0 "$@"
 		[[ ${#lines[@]} -eq 1 && $output = *"run 'bk-ledger set $2 $3 app.file'" ]]

@@ -52,7 +52,7 @@ as_nobody() {
 	export XDG_STATE_HOME=$dir/home BK_CONFIG=/dev/null
 	run -66 as_nobody bin/bk-add app logs/deep/x
 	[[ $output = *'requires the group adm'* ]]
-	run -66 as_nobody bin/bk-add -n --resume app shared
+	run -66 as_nobody bin/bk-ship -n app shared
 	[[ $output = *'requires the group users'* ]]
 	run -66 as_nobody bin/bk-add app secret
 	[[ $output = *'only the user root'* ]]
@@ -71,7 +71,7 @@ as_nobody() {
 @test "bk-ledger logs omits only the columns that do not fit a terminal, and names them" {
 	local name=web1.example.org.nginx.access.log
 	echo line >file
-	start add bk-ship --plain -F -T --keep-time 30d "$name" file
+	start add bk-ship --plain -F --keep-time 30d "$name" file
 	# The entry is counted once the bookies know that it is confirmed.
 	wait_until 60 sh -c "bk-read $name | grep -q line"
 	on_terminal 80 'bk-ledger logs' >narrow

@@ -188,13 +188,6 @@ shared_options() {
 	sed -n '1,/^\.Ss/p; /^\.It/p; /describes .*options$/,/\.$/p' section | long_options
 }
 
-# old_spellings: prints the options that bk-upgrade(7) lists for the old spellings of bk-add.
-old_spellings() {
-	sed -n '/^\.Ss Old spellings/,/^\.Ss/p' "$top/man/bk-upgrade.7" >section
-	sed -n '/^\.TS/,/^\.TE/s/\\//gp' section | grep -o -- '--[a-z]*'
-	long_options <section
-}
-
 @test "each manual page describes or refers to exactly the options of its program" {
 	local page
 	described bk.7 bk-{add,ship,listen}.1 bk-bookied.8 >shared
@@ -203,7 +196,6 @@ old_spellings() {
 		referred "$page" >elsewhere
 		{
 			described "$page"
-			[ "$page" != bk-add.1 ] || old_spellings
 			! grep -q 'describes the SHARED OPTIONS' "$top/man/$page" || shared_options
 		} | sort -u - elsewhere | diff actual -
 		prints_nothing comm -23 elsewhere shared

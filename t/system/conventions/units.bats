@@ -92,7 +92,7 @@ load ../../lib/shell/common
 	bk-ship --plain 'glob.%f' '~/*.log'
 	[ "$(bk-read operand --match 'glob.*' | xargs)" = 'home home' ]
 	run -66 bk-ship --plain --exclude '~/a.log' 'excluded.%f' '~/*.log'
-	[ "$(bk-add --complete -- --match '')" = $'\tFILE' ]
+	[ "$(bk-ship --complete -- --exclude '')" = $'\tFILE' ]
 	[ "$(bk-read --complete -- --match op | cut -f 1)" = operand ]
 	mkdir '~'
 	echo literal >'~/a.log'

@@ -49,8 +49,7 @@ stored() { timeout 120 hub-sub -s x --drain orders | xargs; }
 	hub-pub --unique a orders </dev/null
 	seq 2 | hub-pub --unique a -w orders
 	hub-pub --unique b -J <<<'{"topic": "orders", "payload": "json"}'
-	hub-pub --un rest -m abbreviated orders
-	[ "$(stored)" = '1 2 json abbreviated' ]
+	[ "$(stored)" = '1 2 json' ]
 }
 
 @test "twenty publishers of one id store one message" {

@@ -194,9 +194,8 @@ follow() {
 	# t/install/systemd/server*.bats run the displays of THREE MACHINES, the one
 	# that empties ZooKeeper, and the one about snapshots.
 	has_displays bk-operate.7 55
-	# downgrade-0.4.bats runs the three displays about release 0.4.0, and
-	# upgrade-server.bats the one about 0.6.0.
-	has_displays bk-upgrade.7 5
+	# upgrade-server.bats runs the display about 0.6.0.
+	has_displays bk-upgrade.7 2
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

@@ -84,17 +84,6 @@ follow() {
 	[ "$(cut -d ' ' -f 1,5 found | xargs)" = 'app.web2: began app.web1: paid' ]
 }
 
-@test "Keep stack traces together: a search prints the whole trace" {
-	export XDG_STATE_HOME=$dir/state
-	printf '%s\n' '2025-03-09 14:00:00 failed' java.lang.NullPointerException '  at Cart' >trace
-	echo '2025-03-09 14:00:01 next' | cat trace - >app.log
-	follow 1 >found
-	cmp found trace
-	printf '%s\n' failed '  at Cart' next >worker.log
-	follow 2
-	bk-read --find Cart worker | cmp - <(head -n 2 worker.log)
-}
-
 @test "Free disk space: a log is limited, and another and a subscription are removed" {
 	export XDG_STATE_HOME=$dir/state
 	bk-add -m recent app

@@ -160,19 +160,19 @@ start_unit() {
 	wait_until 60 has hello received.web1
 }
 
-@test "Receive HTTP as a service: the unit accepts each spelling of the address" {
+@test "Receive HTTP as a service: the unit accepts an address among its options" {
 	local url options n=0
 	at=$(free_port) url=http://127.0.0.1:$(free_port)
 	for options in "$(recipe | sed -n "s/8514/${url##*:}/; s/^echo OPTIONS=\([^ ]*\).*/\1/p")" \
-	    "--skip-empty $url --framing lines" "--listen $url" "--listen=$url" "--lis $url"; do
+	    "--skip-empty $url --framing lines"; do
 		start_unit "$options" "${url##*:}"
 		curl -sSf --noproxy '*' -m 60 --data-binary $((n + 1)) "$url"
 		socat -t 60 - "TCP:127.0.0.1:$at" <<<$((n + 2))
 		n=$((n + 2))
 		stop systemd
 	done
-	bk-read "received.$(uname -n)" | cmp - <(seq 10)
-	run -64 bk-listen ftp://127.0.0.1:21 in -
+	bk-read "received.$(uname -n)" | cmp - <(seq 4)
+	run -64 bk-listen in - ftp://127.0.0.1:21
 	[[ $output = *"'ftp://127.0.0.1:21' is not tcp://HOST:PORT"* ]]
 }
 

@@ -1,5 +1,5 @@
 /*
- * histories.c - runs bk-add's file shipper through every short history of a log file,
+ * histories.c - runs bk-ship through every short history of a log file,
  * in memory; see t/sim/histories/history.h.
  *
  * Without arguments, it plays only a sample. "histories all" plays everything, and
@@ -81,8 +81,8 @@ test_setting(int number, size_t length)
 	if (s.setting.rotator == BY_COUNTING && !s.setting.matches)
 		return;
 	tap_case("%s%s accounts for each line of %s file that is %s",
-	    s.setting.follows ? "-F" : "--resume",
-	    s.setting.matches ? " --match" : "",
+	    s.setting.follows ? "-F" : "a run",
+	    s.setting.matches ? " with a pattern" : "",
 	    s.setting.starts_empty ? "an initially empty" : "a",
 	    rotators[s.setting.rotator]);
 	explore(&s, 0);
@@ -147,7 +147,7 @@ play_race(uint64_t seed, bool explain)
 	draw_race(seed, &s, steps);
 	if (explain)
 		printf("# rotator %d%s%s%s%s, steps %s\n", s.rotator,
-		    s.follows ? ", -F" : "", s.matches ? ", --match" : "",
+		    s.follows ? ", -F" : "", s.matches ? ", pattern" : "",
 		    s.long_header ? ", long header" : "",
 		    s.renews_time ? ", new times" : "", steps);
 	return (history_play(&s, steps, explain));
@@ -235,7 +235,7 @@ test_nights(uint64_t first, uint64_t n)
 		ok(history_play(&s, steps, n == 1) == VERDICT_QUIET,
 		    "histories nights %" PRIu64 " 1: rotator %d%s%s, steps %s",
 		    seed, s.rotator, s.follows ? ", -F" : "",
-		    s.matches ? ", --match" : "", steps);
+		    s.matches ? ", pattern" : "", steps);
 	}
 }
 

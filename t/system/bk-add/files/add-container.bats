@@ -89,7 +89,7 @@ ships() {
 		[[ ${#lines[@]} = 1 && $output = *"$word: "*--container* ]]
 	done
 	prints_nothing bk-add log cri
-	for word in -mx -r -w --raw --journal --listen=unix:socket; do
+	for word in -mx -r -w --raw; do
 		run -64 bk-add --container "$word" log
 		[[ $output = *--container* ]]
 	done

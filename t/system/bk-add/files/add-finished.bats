@@ -43,17 +43,14 @@ is_finished() {
 }
 
 @test "a run without new lines ends the log and adds no ledger, but a dry run does not" {
-	local option
-	for option in --wait --history --reuse-ledger; do
-		kill_shipper "log$option" "$option" "log$option" app.log
-		bk-ledger list -o '%l\n' >ledgers
-		bk-ship --plain -n "log$option" app.log
-		state_is "log$option" writing
-		run -0 bk-ship --plain "$option" "log$option" app.log
-		[ -z "$output" ]
-		is_finished "log$option"
-		bk-ledger list -o '%l\n' | cmp - ledgers
-	done
+	kill_shipper log log app.log
+	bk-ledger list -o '%l\n' >ledgers
+	bk-ship --plain -n log app.log
+	state_is log writing
+	run -0 bk-ship --plain --wait log app.log
+	[ -z "$output" ]
+	is_finished log
+	bk-ledger list -o '%l\n' | cmp - ledgers
 }
 
 @test "a log whose ledger is already closed is ended too" {
@@ -85,12 +82,12 @@ is_finished() {
 	[ "$(bk-read -o '%l\n' log | uniq -c | awk '{print $1}')" = 4 ]
 }
 
-@test "--match ends the log of a present, a renamed and a deleted file" {
+@test "a pattern ends the log of a present, a renamed and a deleted file" {
 	local change
 	for change in true 'mv app.log new.log' 'rm app.log'; do
 		mkdir "${change%% *}"
 		seq 3 >"${change%% *}/app.log"
-		set -- --match "${change%% *}/*.log" "${change%% *}.%f"
+		set -- "${change%% *}.%f" "${change%% *}/*.log"
 		kill_shipper "${change%% *}.app.log" "$@"
 		(cd "${change%% *}" && $change && echo other >other.log)
 		bk-ship --plain -n "$@"

@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
-# bk-add --resume and -F store each line of a file exactly once.
+# bk-ship stores each line of a file exactly once.
 # stores: local zk
 # limit: 300 s
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../../lib/shell/common
+load ../../../lib/shell/stored
 
 setup() {
 	enter_own_folder
@@ -15,7 +16,7 @@ setup() {
 	file=$dir/logs/app.log
 }
 
-# resume [OPTION...]: runs bk-add --resume, which must succeed without a warning.
+# resume [OPTION...]: runs bk-ship, which must succeed without a warning.
 resume() {
 	run -0 bk-ship --plain "$@" log "$file"
 	[ -z "$output" ]
@@ -50,7 +51,7 @@ head_hash() {
 	    awk '$2 ~ /^bk.file./ { print $13 }'
 }
 
-@test "--resume stores only new and complete lines" {
+@test "a run stores only new and complete lines" {
 	printf '1\n2\n3' >"$file"
 	resume
 	has 2
@@ -108,7 +109,7 @@ head_hash() {
 	has 2
 }
 
-@test "--resume reads the files that were rotated since the last run" {
+@test "a run reads the files that were rotated since the last run" {
 	echo old >"$file.1"
 	seq 3 >"$file"
 	resume
@@ -122,7 +123,7 @@ head_hash() {
 	has 7
 }
 
-@test "--resume continues in the copy after copytruncate" {
+@test "a run continues in the copy after copytruncate" {
 	seq 3 >"$file"
 	resume
 	echo 4 >>"$file"
@@ -161,10 +162,10 @@ head_hash() {
 
 @test "the last stored line tells apart two files with the same header" {
 	echo header >"$file"
-	start w bk-ship --plain -T -F log "$file"
-	wait_until 60 test -s w.out
+	start w bk-ship --plain -F --metrics unix:http log "$file"
+	wait_until 60 has_stored 1
 	echo 1 >>"$file"
-	wait_until 60 grep -q 1 w.out
+	wait_until 60 has_stored 2
 	stop w KILL
 	rotate copytruncate
 	printf 'header\n2\n' >>"$file"
@@ -220,7 +221,7 @@ head_hash() {
 	has 5
 }
 
-@test "--resume finds the copy of a file that is given by another path" {
+@test "a run finds the copy of a file that is given by another path" {
 	seq 3 >"$file"
 	resume
 	echo 4 >>"$file"
@@ -238,7 +239,7 @@ head_hash() {
 	bk-read log | cmp - "$file"
 }
 
-@test "--resume adds no ledger if there is no new line, except one for a rotation" {
+@test "a run adds no ledger if there is no new line, except one for a rotation" {
 	seq 3 >"$file"
 	resume
 	resume
@@ -387,7 +388,7 @@ head_hash() {
 	done
 	run -64 bk-ship --plain -F log
 	run -64 bk-ship --plain -F log -
-	run -64 bk-ship --plain log "$file" "$file"
+	run -64 bk-ship --plain log "$file" other
 	run -64 bk-ship --plain 7 "$file"
 	run -66 bk-ship --plain log "$file"
 	mkfifo "$file"
@@ -419,14 +420,14 @@ head_hash() {
 # bats test_tags=store:zk
 @test "a rotation during an outage of ZooKeeper does not stop the lines of the renamed file" {
 	echo 1 >"$file"
-	start w bk-ship --plain -vv -F -T log "$file"
-	wait_until 60 grep -qx 1 w.out
+	start w bk-ship --plain -vv -F --metrics unix:http log "$file"
+	wait_until 60 has_stored 1
 	kill -STOP "$ZK_PID"
 	mv "$file"{,.1}
 	: >"$file"
 	result=0
 	wait_until 60 grep -q 'renewing the stored position' w.log &&
-	    echo 2 >>"$file.1" && wait_until 60 grep -qx 2 w.out || result=$?
+	    echo 2 >>"$file.1" && wait_until 60 has_stored 2 || result=$?
 	kill -CONT "$ZK_PID"
 	[ "$result" -eq 0 ]
 }
@@ -502,7 +503,7 @@ head_hash() {
 
 # bats test_tags=extra
 @test "systemd accepts the unit" {
-	sed "s|/usr/local/bin|$build/bin|" "$top/bk-add/etc/bk-add@.service" \
-	    >bk-add@app.service
-	verify_units ./bk-add@app.service
+	sed "s|/usr/local/bin|$build/bin|" "$top/bk-add/etc/bk-ship@.service" \
+	    >bk-ship@app.service
+	verify_units ./bk-ship@app.service
 }

@@ -33,7 +33,7 @@ limited() (
 	echo 100011 >"$file"
 	run -71 limited bk-ship --plain log "$file"
 	[[ $output = *'app.log.1.xz: not enough memory'* && $output != *corrupt* ]]
-	resume --history
+	resume
 	has 100011
 }
 

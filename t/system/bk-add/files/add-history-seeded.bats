@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# bk-add --history stores each line once and in order through seeded kills, runs of logrotate,
-# runs without the option and expiry. HISTORY_SEEDS selects other seeds.
+# An import stores each line once and in order through seeded kills, runs of logrotate
+# and expiry. HISTORY_SEEDS selects other seeds.
 # stores: local
 # limit: 200 s
 
@@ -31,7 +31,7 @@ choose_directives() {
 
 # Interrupts an import while it has old lines left.
 interrupt_import() {
-	local modes=(-F --resume)
+	local modes=(-F --wait)
 	start_import $((1 + RANDOM % 600)) "${modes[RANDOM % 2]}" "${options[@]}"
 	((RANDOM % 2)) || rotate_and_write
 	stop add KILL
@@ -51,20 +51,15 @@ play() {
 		rotate "${directives[@]}"
 	done
 	write new 5
-	if ((seed % 3 == 0)); then
-		resume
-		rotate_and_write
-	fi
 	for _ in 1 2 3 4; do
 		interrupt_import
 		((RANDOM % 2)) || rotate_and_write
-		((RANDOM % 3)) || resume
 		((RANDOM % 3)) || save_and_expire
 	done
-	resume --history
+	resume
 	save_and_expire
 	rotate_and_write
-	resume --history
+	resume
 	bk-read log >>stored
 	for kind in old new header; do
 		sed -n "/^$kind/p" stored | cmp - $kind

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --history stores the rotated files that precede the first run, each line once.
+# bk-ship stores the rotated files that precede the first run, each line once.
 # stores: local
 # sanitizers
 
@@ -8,44 +8,22 @@ load ../../../lib/shell/common
 load ../../../lib/shell/rotation
 load ../../../lib/shell/history
 
-on_terminal() {
-	TERM=dumb script -qec "$1" /dev/null </dev/null
-}
-
 # bats test_tags=quick
-@test "--history stores files of every format once, oldest first, even after they expire" {
+@test "an import stores files of every format once, oldest first, even after they expire" {
 	make_history 100
 	run -0 bk-ship --plain -n log "$file"
 	[ "$output" = "bytes $(seq 600 | wc -c)" ]
-	resume --history
+	resume
 	has 600
 	bk-ledger list >ledgers
-	resume --history
+	resume
 	bk-ledger list | cmp - ledgers
 	expire
 	rotate create compress
 	echo new >>"$file"
-	resume --history
+	resume
 	bk-ship --plain log "$file.4.xz"
 	[ "$(bk-read log)" = new ]
-}
-
-@test "--history can be added after the shipped files have expired and left the position" {
-	local i
-	seq 10 | older app.log-20200101.gz 9 gzip
-	echo first | older app.log 8
-	seq 11 20 | older app.log-20200102 7
-	resume
-	for i in {10..49}; do
-		rotate_to "app.log-20${i}0301" "shipped $i"
-		resume
-	done
-	gzip logs/*0301
-	expire
-	resume --history
-	has 20
-	resume --history
-	has 20
 }
 
 @test "files that are stored one by one are repeated by no later run" {
@@ -59,24 +37,11 @@ on_terminal() {
 	mv "$file.1" "$file.6"
 	gzip "$file.6"
 	bk-ship --plain log "$file.6.gz"
-	resume --history
+	resume
 	has 600
 }
 
-@test "a first run on a terminal says how many older files it leaves out" {
-	make_history 10
-	run -0 on_terminal "bk-ship --plain log $file"
-	[[ $output = *'leaving out 5 older files; --history'* ]]
-	run -0 on_terminal "bk-ship --plain log $file"
-	[[ $output != *leaving* ]]
-	run -0 on_terminal "bk-ship --plain 'a.%f' '$file*'"
-	[[ $output = *'leaving out 5 older files; --history'* ]]
-	run -0 on_terminal "bk-ship --plain 'a.%f' '$file*'"
-	[[ $output != *leaving* ]]
-	bk-read --match 'a.*' | cmp - <(seq 51 60; seq 50)
-}
-
-@test "--match gives each file its own history, even if it has no current version" {
+@test "a pattern gives each file its own history, even if it has no current version" {
 	make_history 10
 	seq 3 | older app-2-20200101.log.gz 3 gzip
 	echo 4 >logs/app-2.log
@@ -121,8 +86,7 @@ on_terminal() {
 	ln "$file.1" "$file.7"
 	bzip2 </dev/null >"$file.4.bz2"
 	cp same "$file"
-	bk-ship --plain log "$file.3.gz"
-	resume --history
+	resume
 	[ "$(bk-read log | wc -l)" -eq 4000 ]
 	seq 5000 | older copied.1 1
 	seq 6000 >logs/copied
@@ -140,7 +104,7 @@ on_terminal() {
 	has 5
 	rm "$file.2.lz4"
 	echo 6 | older app.log.2 2
-	resume --history
+	resume
 	has 6
 }
 
@@ -151,11 +115,11 @@ on_terminal() {
 	echo 3 | older old/app.log.1.gz 2 gzip
 	run -0 bk-ship --plain log "$file"
 	[[ $output = *'1 older file that may belong to another program'*app.1.log* ]]
-	resume --history
+	resume
 	has 1
-	resume --history --rotated 'logs/app.*.log'
-	resume --history --rotated logs/old
-	has 3
+	bk-ship named --rotated 'logs/app.*.log' "$file"
+	run -0 bk-ship moved --rotated logs/old "$file"
+	[ "$(bk-read named moved | xargs)" = '2 1 3 1' ]
 }
 
 @test "the advice for a doubtful file stores it, even if older files were imported" {
@@ -163,9 +127,9 @@ on_terminal() {
 	echo 2 >"$file"
 	echo 3 | older app.log.old 1
 	run -0 bk-ship --plain log "$file"
-	[[ $output = *"app.log.old; to store one, run 'bk-ship --plain LOG FILE'" ]]
+	[[ $output = *"app.log.old; to store one, run 'bk-ship LOG FILE'" ]]
 	bk-ship --plain log "$file.old"
-	resume --history --rotated "$file.*"
+	resume --rotated "$file.*"
 	has 3
 }
 
@@ -182,23 +146,20 @@ renumber() {
 	echo "$1" >"$file"
 }
 
-@test "files that were left out stay out after they are renumbered, until they are asked for" {
+@test "files that were left out stay out after they are renumbered" {
 	local last
-	echo 4 | older app-1.log.gz 2 gzip
+	echo old | older app-1.log.gz 2 gzip
 	echo 1 >"$file"
 	run -0 bk-ship --plain log "$file"
 	[[ $output = *'leaving out 1 older file'* ]]
 	bk-ship --plain 'a.%f' 'logs/*.log'
 	for last in 2 3; do
 		renumber $last
-		resume --history
+		resume
 		bk-ship --plain 'a.%f' 'logs/*.log'
 		bk-read --match 'a.*' | cmp - <(seq $last)
 		has $last
 	done
-	resume --history --rotated 'logs/app-*.log.gz'
-	resume --history
-	has 4
 }
 
 @test "files that were left out stay out if the import is unfinished" {
@@ -211,31 +172,7 @@ renumber() {
 	rm "$file.1.lz4"
 	bk-ship --plain log "$file"
 	renumber 3
-	resume --history
-	has 3
-}
-
-@test "older files with a learned name are stored, unless an import has left them out" {
-	echo 3 | older app-1.log.gz 2 gzip
-	echo other | older app.log.old 1
-	echo 1 >"$file"
 	resume
-	renumber 2
-	resume
-	run -0 bk-ship --plain log "$file"
-	[[ $output = *'leaving out 1 older file'*app.log.old* ]]
-	echo 4 | older app-8.log.gz 8 gzip
-	resume --history
-	has 4
-}
-
-@test "an older file that appears after an import without omissions is stored" {
-	echo 1 >"$file"
-	resume --history
-	renumber 2
-	resume --history
-	echo 3 | older app-8.log.gz 8 gzip
-	resume --history
 	has 3
 }
 
@@ -246,7 +183,7 @@ renumber() {
 	[[ $output = *'cannot list all older files'* ]]
 	rm "$file.6"
 	ln -s missing "$file.6"
-	resume --history --rotated "$file.*"
+	resume --rotated "$file.*"
 	has 60
 }
 
@@ -271,23 +208,23 @@ renumber() {
 	[ "$status" -eq 0 ]
 	expire
 	rm "$file.1"
-	file=$PWD/logs/../$file resume --history --host renamed
+	file=$PWD/logs/../$file resume --host renamed
 	prints_nothing bk-read log
 }
 
 @test "files that are deleted during the import are stored, or reported after a kill" {
 	make_history 2000
-	start_import 10 --resume
+	start_import 10
 	stop add KILL
 	bk-ledger close log
 	rm "$file.5.bz2"
-	start_import 10 --resume
+	start_import 10
 	rm "$file".*
 	finish_import || echo $? >failure
 	[ "$(<failure)" -eq 1 ]
 	grep -q 'an older file was deleted before all of it was stored' add.log
 	bk-read log | awk '$1 > 2000' | cmp - <(seq 2001 12000)
-	resume --history
+	resume
 }
 
 @test "an import of more files than descriptors survives a kill and a rotation" {
@@ -296,12 +233,12 @@ renumber() {
 		seq $((i * 50 + 1)) $((i * 50 + 50)) | older "app.log.$((80 - i)).gz" $((80 - i)) gzip
 	done
 	echo 4001 >"$file"
-	start_import 1700 --resume
+	start_import 1700
 	stop add KILL
-	descriptors=64 start_import 10 --resume
+	descriptors=64 start_import 10
 	rotate create compress
 	finish_import
-	resume --history
+	resume
 	has 4001
 	run -0 bk-ledger show "$(bk-read -o '%l\n' log | tail -n 1)"
 	[ "$(awk '$2 ~ /^bk.file./' <<<"$output" | wc -l)" -eq 2 ]
@@ -310,9 +247,9 @@ renumber() {
 @test "an encrypted import continues after a kill and an outage" {
 	bk-ledger keygen key
 	make_history 1000
-	start_import 1100 --resume --seal key
+	key=key start_import 1100
 	stop add KILL
-	start_import 1000 --resume --wait --seal key
+	key=key start_import 1000 --wait
 	stop b1 KILL
 	start_bookie b1
 	finish_import
@@ -321,7 +258,7 @@ renumber() {
 
 @test "a run that takes the log over continues the import" {
 	make_history 1000
-	start_import 1100 --resume
+	start_import 1100
 	bk-ship --plain --fence log "$file"
 	stop add KILL
 	has 6000
@@ -332,7 +269,7 @@ renumber() {
 	make_history 1000
 	for end in finish_import 'stop add KILL'; do
 		log_name=${end%% *}
-		start_import 1100 --resume
+		start_import 1100
 		start waiting bk-ship --plain --wait "$log_name" "$file"
 		wait_until 60 grep -q "$log_name: waiting: locked" "$dir/waiting.log"
 		$end
@@ -340,21 +277,6 @@ renumber() {
 		[ "$status" -eq 0 ]
 		bk-read "$log_name" | cmp - <(seq 6000)
 	done
-}
-
-@test "a file that is compressed by hand before or during the import is stored once" {
-	make_history 1000
-	resume
-	tick
-	zcat "$file.2.gz" | zstd >"$file.2.zst"
-	rm "$file.2.gz"
-	start_import 4100 --resume
-	stop add KILL
-	gzip <"$file.1" >"$file.1.gz"
-	rm "$file.1"
-	rotate_to app.log.0 6001
-	resume --history
-	bk-read log | sort -n | cmp - <(seq 6001)
 }
 
 @test "new copies of shipped files are not taken for older files" {
@@ -366,7 +288,7 @@ renumber() {
 	cp "$file" "$file-20200101"
 	tick
 	echo 5002 >>"$file"
-	resume --history
+	resume
 	has 5002
 }
 
@@ -376,7 +298,7 @@ renumber() {
 	mkdir all
 	mv logs all/1
 	for step in 1 2; do
-		log_name=a.%f file='' start_import 1100 --resume --match 'all/*/*.log'
+		log_name=a.%f file='all/*/*.log' start_import 1100
 		stop add KILL
 		mv all/$step all/$((step + 1))
 	done
@@ -408,9 +330,7 @@ has_records() {
 	done
 	print_day web 3 1 >logs/web.log
 	print_day db 7 1 >logs/db.log
-	# The history of this file follows newer lines.
-	bk-ship --plain --line-time --multiline app.%h.%f logs/db.log
-	start add bk-ship --plain -F --line-time --multiline app.%h.%f 'logs/*.log'
+	start add bk-ship -F app.%h.%f 'logs/*.log'
 	wait_until 120 has_records 90
 	day=$(date -d 'last tuesday' +%F)
 	bk-read --match 'app.*' --merge --since 'last tuesday 02:00' --until 'last tuesday 02:10' |
@@ -422,7 +342,7 @@ has_records() {
 	done
 }
 
-@test "--resume reads xz and bzip2 files of several streams" {
+@test "bk-ship reads xz and bzip2 files of several streams" {
 	local tool
 	for tool in xz bzip2; do
 		(seq 30000 | $tool -1 && seq 30001 30010 | $tool -1) >logs/$tool
@@ -431,7 +351,7 @@ has_records() {
 	done
 }
 
-@test "--match leaves out tar archives in xz and bzip2" {
+@test "a pattern leaves out tar archives in xz and bzip2" {
 	seq 3 >"$file"
 	XZ_OPT=-0 tar cJf logs/one.txz "$file"
 	tar cjf logs/two.tbz "$file"
@@ -453,12 +373,6 @@ has_records() {
 	[[ $output = *'app.log: splitting compressed data'* ]]
 }
 
-@test "--history is refused without a file to ship" {
-	run -64 bk-add --history log "$file"
-	run -64 bk-journal log
-	run -66 bk-ship --plain log "$file"
-}
-
 metadata_bytes() {
 	bk-ledger dump | wc -c
 }
@@ -466,7 +380,7 @@ metadata_bytes() {
 @test "an import leaves little metadata for each file, and later ledgers do not keep it" {
 	local before i
 	make_days 100 2
-	resume --history
+	resume
 	(($(metadata_bytes) < 100 * 2000))
 	for i in {202..213}; do
 		((i != 204)) || before=$(metadata_bytes)
@@ -483,13 +397,13 @@ metadata_bytes() {
 @test "an import continues after kills although only its last ledger is left" {
 	make_days 100 50
 	for _ in 1 2; do
-		start_import 1800 --resume
+		start_import 1800
 		stop add KILL
 		bk-ledger close log
 		bk-read log >>stored
 		expire
 	done
-	resume --history
+	resume
 	bk-read log | cat stored - | cmp - <(seq 5001)
 }
 
@@ -534,16 +448,16 @@ many_files() {
 
 @test "the oldest files of a large import are not stored again once they are compressed" {
 	many_files
-	resume --history
+	resume
 	compress_anew logs/app.log-19[12]*
 	rotate_to app.log-19500101 411
-	resume --history
+	resume
 	has 411
 	compress_anew logs/app.log-19[34]*
 	rotate_to app.log-19510101 "$(seq 412 420)"
 	rotate_to app.log-19520101 421
 	compress_anew logs/app.log-19520101
-	resume --history
+	resume
 	has 421
 }
 
@@ -560,6 +474,6 @@ many_files() {
 		wait_until 60 has $((410 + 2 * i))
 		stop add
 	done
-	resume --history
+	resume
 	has 414
 }

@@ -47,11 +47,10 @@ copy_volume() {
 	[ "$(bk-read shared | xargs)" = 'one 1 two 1 one 2 two 2' ]
 }
 
-@test "--host refuses an invalid host name, and --h still means --help" {
+@test "--host refuses an invalid host name" {
 	local name
 	for name in '' -F 'a b' a/b $'a\n' "$(printf %065d 0)"; do
 		run -64 bk-add --host "$name" -m one 'app.%h'
 		[[ $output == *'is not a host name'* ]]
 	done
-	bk-add --h | cmp - <(bk-add --help)
 }

@@ -78,6 +78,7 @@ is_reported() {
 	[[ $(shippers .problem) = "process ${pid[second]} on "*" log app, which process ${pid[first]} on "*writing ]]
 	[ "$(shippers .check)" = shippers ]
 	shippers .fix >fix
+	grep -F "exec bk-ship --plain -F 'app.%h.%f' " fix
 	(cd / && bash "$dir/fix" 3>&- 4>&-)
 	await second
 	wait_until 60 sh -c "bk-read --match 'app.${HOSTNAME//./_}.*' | grep -qx two"
@@ -85,26 +86,13 @@ is_reported() {
 }
 
 # bats test_tags=store:local
-@test "status suggests a bk-ship command for a waiting bk-ship" {
-	start first bk-ship -F app one.log
-	wait_until 60 has app one
-	start second impatient bk-ship -F --pla app "it's two.log"
-	wait_until 60 is_reported
-	shippers .fix >fix
-	grep -F "exec bk-ship -F --pla 'app.%h.%f' " fix
-	(cd / && bash "$dir/fix" 3>&- 4>&-)
-	await second
-	wait_until 60 sh -c "bk-read --match 'app.${HOSTNAME//./_}.*' | grep -qx two"
-	run -1 is_reported
-}
-
-# bats test_tags=store:local
-@test "status names the unit of a waiting shipper, until the shipper gets the log" {
+@test "status reports a waiting service until it gets the log, and starts no copy of it" {
 	start first bk-ship --plain -F app one.log
 	wait_until 60 has app one
-	BK_ADD_INSTANCE=app start second impatient bk-ship --plain -F app "it's two.log"
+	start second impatient sh -c 'SYSTEMD_EXEC_PID=$$ exec "$@"' sh \
+	    bk-ship --plain -F app "it's two.log"
 	wait_until 60 is_reported
-	[ "$(shippers .fix)" = 'systemctl disable --now bk-add@app && systemctl enable --now bk-ship@app' ]
+	[ "$(shippers .fix)" = "kill ${pid[second]}" ]
 	stop first
 	wait_until 60 has app $'one\ntwo'
 	run -1 is_reported

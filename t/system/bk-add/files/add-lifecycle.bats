@@ -4,6 +4,7 @@
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../../lib/shell/common
+load ../../../lib/shell/stored
 load ../../../lib/shell/lifecycle
 
 has_expired() {
@@ -180,15 +181,15 @@ rotate_to() {
 	echo 1 | tee logs/{x,y}
 	touch -d '2 hours ago' logs/*
 	prepare_skips
-	start add "${skipping[@]}" bk-ship --plain -vv -F -T --keep-time 1s 'a.%f' 'logs/*'
-	wait_until 60 sh -c '[ "$(wc -l <add.out)" = 2 ]'
+	start add "${skipping[@]}" bk-ship --plain -vv -F --metrics unix:http --keep-time 1s 'a.%f' 'logs/*'
+	wait_until 60 has_stored 2
 	wait_until 60 has_expired
 	rm logs/x
 	wait_until 60 grep -q '(no name)$' add.log
 	skip_time 61 "${pid[add]}"
 	wait_until 60 has_logs a.y
 	echo 2 >logs/x
-	wait_until 60 grep -qx 2 add.out
+	wait_until 60 has_stored 3
 	has_logs a.x a.y
 	run -1 grep missing add.log
 }
@@ -351,7 +352,7 @@ on_host() {
 @test "with %h, a renamed host finishes its rotated files, and another host does not" {
 	ship_all() {
 		on_host "$1" 'b.%h' logs/x
-		on_host "$1" --match 'logs/*' 'a.%h.%f'
+		on_host "$1" 'a.%h.%f' 'logs/*'
 	}
 	echo 1 >logs/x
 	seq 4 5 >logs/y

@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
-# bk-add --match ships each matching file to its own log, and -n counts what is left.
+# bk-ship ships each matching file to its own log, and -n counts what is left.
 # stores: local zk
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../../lib/shell/common
+load ../../../lib/shell/stored
 
 setup() {
 	enter_own_folder
@@ -57,7 +58,7 @@ is_quiet() {
 	mkdir logs/web
 	echo 1 >logs/web/out.log
 	echo other >logs/web/out.txt
-	start add bk-ship --plain -F -o '%n %s\n' 'a.%h.%f' "$dir/logs/*/*.log"
+	start add bk-ship --plain -F 'a.%h.%f' "$dir/logs/*/*.log"
 	wait_until 60 has "a.$host.web.out.log" 1
 	mkdir logs/db
 	echo 1 >logs/db/out.log
@@ -67,7 +68,7 @@ is_quiet() {
 	stop add
 	[ "$status" = 0 ]
 	[ ! -s add.log ]
-	[ "$(sort add.out | xargs)" = "$(echo "a.$host."{db.out.log\ 1,web.out.log\ {1,2}})" ]
+	[ "$(logs)" = "a.$host.db.out.log a.$host.web.out.log" ]
 }
 
 @test "-F waits for the directory of its pattern" {
@@ -95,7 +96,7 @@ is_quiet() {
 	[ "$(bk-read --match '*' | wc -l)" = 19 ]
 }
 
-@test "--resume takes no rotated file for a source" {
+@test "a run takes no rotated file for a source" {
 	local line=0 directives
 	echo ancient >logs/app.log.7
 	for directives in create,compress copytruncate,compress \
@@ -114,7 +115,7 @@ is_quiet() {
 	[ "$(logs)" = 'a.app.log a.apple' ]
 }
 
-@test "--resume finds the rotated file of a source that has no file yet" {
+@test "a run finds the rotated file of a source that has no file yet" {
 	echo 1 >logs/app.log
 	resume 'logs/*.log'
 	echo 2 >>logs/app.log
@@ -552,7 +553,6 @@ tick() {
 	for pattern in "$(pwd -P)/logs/db/*" './logs/db/*' db/; do
 		[ "$(bk-ship --plain -n --exclude "$pattern" 'b.%f' 'logs/*/*')" = 'bytes 6' ]
 	done
-	run -64 bk-ship --plain --exclude x a logs/db/out.log
 	run -64 bk-ship --plain --exclude '*.{a,b}' 'a.%f' 'logs/*/*'
 }
 
@@ -627,11 +627,8 @@ calls() {
 	has a.open.sub.x.log 1
 }
 
-@test "--match refuses a command line that cannot work" {
-	run -64 bk-add --match 'logs/*' 'a.%f'
+@test "a pattern that cannot work is refused" {
 	run -64 bk-ship --plain -F a 'logs/*'
-	run -64 bk-ship --plain -F logs/b 'a.%f' logs/a
-	run -64 bk-ship --plain -F 'a.%f' 'logs/*.log' 'logs/*.txt'
 	run -64 bk-ship --plain -F 'a.%f' 'logs/**/*.log'
 	run -64 bk-ship --plain -F 'a.%f' 'logs/*.{log,txt}'
 	run -64 bk-ship --plain -F --rotated old --rotated older a logs/a
@@ -640,21 +637,21 @@ calls() {
 
 # bats test_tags=slow,store:local
 @test "more files than descriptors are shipped, also through rotations" {
-	local limited=(prlimit --nofile=100 bk-add --match 'logs/*.log' 'a.%f') file
+	local limited=(prlimit --nofile=100 bk-ship --plain 'a.%f' 'logs/*.log') file
 	echo 1 | tee logs/f{1..120}.log >/dev/null
-	run -0 "${limited[@]}" --resume -n
+	run -0 "${limited[@]}" -n
 	[ "$output" = 'bytes 240' ]
-	run -0 "${limited[@]}" --resume
+	run -0 "${limited[@]}"
 	[ -z "$output" ]
 	echo 2 | tee -a logs/f{1..120}.log >/dev/null
-	start add "${limited[@]}" -F -o .
-	wait_until 60 sh -c '[ "$(stat -c %s add.out)" = 120 ]'
+	start add "${limited[@]}" -F --metrics unix:http
+	wait_until 60 has_stored 120
 	for file in logs/f{1..120}.log; do
 		echo 3 >>"$file"
 		mv "$file" "$file.1"
 		echo 4 >"$file"
 	done
-	wait_until 60 sh -c '[ "$(stat -c %s add.out)" -ge 360 ]'
+	wait_until 60 has_stored 360
 	stop add
 	[ "$status" = 0 ]
 	[ ! -s add.log ]
@@ -691,8 +688,8 @@ calls() {
 	seq -f 'a line of a log file with the number %.0f' 4000 >lines
 	tee logs/{1..1000}.log <lines >/dev/null
 	start add bash -c 'ulimit -Sn 1024; exec "$@"' bash \
-	    bk-ship --plain -F -o . 'a.%f' 'logs/*.log'
-	wait_until 300 sh -c '[ "$(stat -c %s add.out)" = 4000000 ]'
+	    bk-ship --plain -F --metrics unix:http 'a.%f' 'logs/*.log'
+	wait_until 300 has_stored 4000000
 	[ ! -s add.log ]
 	# The other session is that of the bookie.
 	[ "$(ask_zookeeper cons | grep -c sid=)" = 2 ]
@@ -713,15 +710,15 @@ calls() {
 	bk-ledger cluster init
 	start_bookie b2
 	echo 1 | tee logs/{1..650}.log
-	start add bk-ship --plain -F -T 'a.%f' 'logs/*.log'
-	wait_until 300 sh -c '[ "$(grep -c 1 add.out)" = 650 ]'
+	start add bk-ship --plain -F --metrics unix:http 'a.%f' 'logs/*.log'
+	wait_until 300 has_stored 650
 	echo 2 | tee -a logs/*
-	wait_until 300 sh -c '[ "$(grep -c 2 add.out)" = 650 ]'
+	wait_until 300 has_stored 1300
 	touch -d '2 hours ago' logs/*
 	wait_until 300 eval '! ask_zookeeper wchp | grep -E "$part.*/(chains/|L[0-9])" >/dev/null'
+	has_stored 1300
 	stop add
 	[ "$status" = 0 ]
-	[ "$(wc -l <add.out)" = 1300 ]
 	run -1 grep 'too many' add.log
 }
 
@@ -733,14 +730,14 @@ calls() {
 	bk-ledger cluster init
 	start_bookie b2
 	echo 1 | tee logs/{1..650}.log
-	start add bk-ship --plain -F --linger 1h -T 'a.%f' 'logs/*.log'
-	wait_until 300 sh -c '[ "$(grep -c 1 add.out)" = 650 ]'
+	start add bk-ship --plain -F --linger 1h --metrics unix:http 'a.%f' 'logs/*.log'
+	wait_until 300 has_stored 650
 	# The first line after a pause does not linger, so use that exception up.
 	echo 2 >>"logs/$(bk-ledger list --names --open -o '%n\n' | sed -n '1s/^a.//p')"
-	wait_until 60 grep -q 2 add.out
+	wait_until 60 has_stored 651
 	suspend_process add
 	echo 3 | tee -a logs/*
 	echo new >logs/new.log
 	kill -CONT "${pid[add]}"
-	wait_until 300 grep -q new add.out
+	wait_until 300 has a.new.log new
 }

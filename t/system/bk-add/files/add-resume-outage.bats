@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --resume when the last entry of the previous run cannot be read. That
+# bk-ship when the last entry of the previous run cannot be read. That
 # entry holds the ledger's length, from which the position in the file follows.
 # stores: local
 
@@ -42,7 +42,7 @@ setup() {
 }
 
 # bats test_tags=slow
-@test "--resume fails while the last entry is unreachable, and then repeats nothing" {
+@test "a run fails while the last entry is unreachable, and then repeats nothing" {
 	run -75 bk-ship --plain -E 1 log app.log
 	start_bookie b1
 	run -0 bk-ship --plain -E 1 log app.log
@@ -51,7 +51,7 @@ setup() {
 }
 
 # bats test_tags=slow
-@test "--resume warns and stores a ledger's lines again if its last entry is lost" {
+@test "a run warns and stores a ledger's lines again if its last entry is lost" {
 	bk-ledger recover -y --lose-entries log
 	# Neither another writer nor retention may hide the unknown position.
 	bk-add -E 1 -m other log

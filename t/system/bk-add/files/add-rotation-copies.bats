@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --resume and -F store copied and compressed log files once.
+# bk-ship stores copied and compressed log files once.
 # stores: local
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash

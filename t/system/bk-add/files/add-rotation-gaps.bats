@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --resume and -F warn unless they can prove that no rotated line is missing.
+# bk-ship warns unless it can prove that no rotated line is missing.
 # stores: local
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash

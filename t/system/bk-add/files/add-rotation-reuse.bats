@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --resume and -F with a rotator that reuses a fixed set of files.
+# bk-ship with a rotator that reuses a fixed set of files.
 # stores: local
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash

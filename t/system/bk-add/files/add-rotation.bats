@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
-# bk-add --resume and -F recognize the generations of a log file by content.
+# bk-ship recognizes the generations of a log file by content.
 # stores: local
 
 # shellcheck disable=SC2030,SC2031,SC2154 # variables of bats and common.bash
 load ../../../lib/shell/common
 load ../../../lib/shell/rotation
+load ../../../lib/shell/history
 
 has_sorted() {
 	bk-read log | sort -n | cmp -s - <(seq "$1")
@@ -113,15 +114,16 @@ has_sorted() {
 		tick
 		echo $((900004 - n)) >"$file"
 	done
-	# The closed pipe ends bk-add within the first of the two copies.
-	bk-ship --plain -T log "$file" | head -c 1 >/dev/null
+	# The run ends within the first of the two copies.
+	start_import 100
+	stop add KILL
 	rotate_to app.log.1 900003
 	resume
 	has 900003
 }
 
 # bats test_tags=quick
-@test "--resume of a rotated file stores only what the log lacks" {
+@test "a run on a rotated file stores only what the log lacks" {
 	seq 2 >"$file"
 	resume
 	rotate_to app.log.1 3

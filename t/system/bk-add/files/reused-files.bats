@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add -F is suspended at random moments while a rotator reuses three files that begin
+# bk-ship -F is suspended at random moments while a rotator reuses three files that begin
 # with the same header, as rotatelogs -n 3 -L does.
 # limit: 300 s
 # suite: long

@@ -36,11 +36,11 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 }
 
 @test "history is implied for each new log, and never after newer lines" {
+	echo 2 | tee "$file" >logs/new.log
+	bk-ship x.app.log "$file"
+	bk-ship 'y.%f' 'logs/app*'
 	echo 1 | older app.log.1 1
 	echo 1 | older new.log.1 1
-	echo 2 | tee "$file" >logs/new.log
-	bk-ship --plain x.app.log "$file"
-	bk-ship --plain 'y.%f' 'logs/app*'
 	bk-add -m foreign foreign
 	bk-add empty </dev/null
 	echo 3 >>"$file"
@@ -59,9 +59,9 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 }
 
 @test "no older files are imported after expiry or a finished import" {
-	echo 2 | older app.log.1 2
 	echo 3 >"$file"
 	resume
+	echo 2 | older app.log.1 2
 	expire
 	ship log "$file"
 	prints_nothing bk-read log
@@ -75,7 +75,7 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 
 @test "an unfinished import is completed, even under another path of the file" {
 	make_history 1000
-	start_import 1500 --resume
+	start_import 1500
 	stop add KILL
 	run -1 has 6000
 	ship log "$PWD/logs/../$file"
@@ -84,11 +84,11 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 
 @test "a log with the times of storing loses nothing, and is searched by both kinds of time" {
 	echo '2020-03-01T09:00:00Z first' >"$file"
-	resume --keep-time 1h --reuse-ledger
+	resume --keep-time 1h
 	write_trace >>"$file"
 	ship log "$file"
 	echo 'undated' >>"$file"
-	resume --reuse-ledger
+	resume
 	echo '2020-03-01T10:00:02Z last' >>"$file"
 	ship log "$file"
 	bk-ledger compact -q
@@ -141,13 +141,4 @@ joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 	ship --container 'x.%f' logs/*
 	bk-read x.app.log | cmp - "$file"
 	[ "$(count_before_2021 x.app.log) $(count_before_2021 x.undated.log)" = '2 2' ]
-}
-
-@test "the advice about a doubtful older file names the program that runs" {
-	echo 1 | older app.log.old 1
-	echo 2 >"$file"
-	run -0 bk-ship log "$file"
-	[[ $output = *"to store one, run 'bk-ship LOG FILE'" ]]
-	run -0 bk-ship --plain other "$file"
-	[[ $output = *"to store one, run 'bk-ship --plain LOG FILE'" ]]
 }

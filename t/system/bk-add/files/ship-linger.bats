@@ -96,34 +96,15 @@ syncs_rarely() {
 	syncs_rarely app.log
 }
 
-@test "bk-add -F lingers only with the option, and the last --linger counts" {
-	local command n
-	for command in bk-add 'bk-add --linger 1h --linger 0' 'bk-ship --linger 0'; do
-		# shellcheck disable=SC2086 # several words
-		follow $command
-		for n in 2 3 4 5; do
-			echo $n >>app.log
-			wait_until 60 has_lines $n
-		done
-		stop_cleanly
-		run -1 grep 'lingering after' add.log
-		bk-ledger delete -y log
-		rm app.log
+@test "--linger 0 sends each line at once, and the last --linger counts" {
+	local n
+	follow bk-ship --linger 1h --linger 0
+	for n in 2 3 4 5; do
+		echo $n >>app.log
+		wait_until 60 has_lines $n
 	done
-	follow bk-add --linger 1h
-	echo 2 >>app.log
-	wait_until 60 has_lines 2
-	append_held 3
-	has_lines 2
-}
-
-@test "the units that follow linger, and OPTIONS can override that" {
-	local unit
-	for unit in bk-add@ bk-journal bk-ship@ bk-ship-dir@; do
-		# shellcheck disable=SC2016 # a variable of systemd
-		grep -- '--linger 250ms .*$OPTIONS' "$top/bk-add/etc/$unit.service"
-	done
-	run -1 grep linger "$top"/bk-add/etc/bk-{listen,receive@}.service
+	stop_cleanly
+	run -1 grep 'lingering after' add.log
 }
 
 @test "SIGTERM and SIGINT send the lingering lines" {
@@ -285,20 +266,7 @@ syncs_rarely() {
 		[[ $output = *--linger* ]]
 	done
 	run -64 bk-listen --linger 1s log
-	run -0 bk-ship -q --linger 1h log app.log
+	run -0 bk-ship --linger 1h log app.log
+	[ "$output" = 'bk-ship: option --linger has no effect without -F' ]
 	has_lines 3
-	run -0 bk-add --linger 1h -m 4 log
-	[ "$output" = 'bk-add: option --linger has no effect without -F' ]
-	has_lines 4
-}
-
-@test "the abbreviations of --line-time do not select --linger" {
-	local option
-	echo '2020-03-09T14:05:07Z started' >app.log
-	for option in --l --li --lin; do
-		bk-ship -q "$option=%FT%T" "ship$option" app.log
-		[[ $(bk-read -o '%T{iso}' "ship$option") = 2020-* ]]
-	done
-	bk-add --lin add app.log
-	[[ $(bk-read -o '%T{iso}' add) = 2020-* ]]
 }

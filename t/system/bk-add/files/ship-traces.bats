@@ -71,8 +71,7 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 	bk-ship --multiline asked "$file"
 	bk-ship --container wrapped "$file"
 	bk-add --multiline stream "$file"
-	MULTILINE='' bk-ship --plain --multiline= empty "$file"
-	for log in asked wrapped stream empty; do
+	for log in asked wrapped stream; do
 		[ "$(count_entries $log)" = 1 ]
 	done
 }
@@ -81,7 +80,7 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 as_unit() {
 	local unit=$top/bk-add/etc/bk-ship-dir@.service command settings
 	command=$(sed -n '/^ExecStart=/,/[^\\]$/p' "$unit" |
-	    sed 's,^ExecStart=[^ ]*/,,; s/ -F / --resume /')
+	    sed 's,^ExecStart=[^ ]*/,,; s/ -F / /')
 	read -ra settings < <(sed -n 's/^Environment=//p' "$unit" | xargs)
 	env "${settings[@]}" FILES="$file" LOG="$1.%f" "${@:2}" sh -fc "$command"
 }

@@ -5,11 +5,11 @@
 
 load ../../../lib/shell/common
 
-# ship NAME ARGUMENT...: starts a shipper that must obey file modes, even as root.
+# ship NAME PROGRAM ARGUMENT...: starts a shipper that must obey file modes, even as root.
 ship() {
 	local plain=()
 	((EUID)) || plain=(setpriv '--bounding-set=-dac_override,-dac_read_search')
-	start "$1" "${plain[@]}" bk-add -vv --host web1 "${@:2}"
+	start "$1" "${plain[@]}" "$2" -vv --host web1 "${@:3}"
 	wait_until 60 grep -qa ': registered with' "$1.log"
 }
 
@@ -35,44 +35,44 @@ start_healthy_shippers() {
 	local name
 	for name in quiet rotated deleted restarted; do
 		echo line >"$name/x"
-		ship "$name" -F "$name" "$name/x"
+		ship "$name" bk-ship -F "$name" "$name/x"
 		wait_until 60 has_lines "$name" 1
 	done
 	mv rotated/x rotated/x.1
 	rm deleted/x restarted/x
 	stop restarted
-	ship restarted -F restarted restarted/x
+	ship restarted bk-ship -F restarted restarted/x
 	echo line >emptied/x
 	bk-ship --plain --host web1 'emptied.%f' 'emptied/*'
 	rm emptied/x
-	ship emptied -F --match 'emptied/*' 'emptied.%f'
+	ship emptied bk-ship -F 'emptied.%f' 'emptied/*'
 	mkdir -p excluded/{open,private}
 	echo line >excluded/open/x
 	chmod 0 excluded/private
-	ship excluded -F --match 'excluded/*/*' --exclude private/ 'excluded.%f'
-	ship idle --listen "unix:$dir/idle.socket" idle
+	ship excluded bk-ship -F --exclude private/ 'excluded.%f' 'excluded/*/*'
+	ship idle bk-listen idle "unix:$dir/idle.socket"
 }
 
 start_failing_shippers() {
 	echo line | tee denied/x some/x some/$'"\n\xff' closed/x
 	chmod 0 some/\"* closed
-	ship denied -F denied denied/x
+	ship denied bk-ship -F denied denied/x
 	wait_until 60 has_lines denied 1
 	mv denied/x denied/x.1
 	(umask 777; echo more >denied/x)
-	ship some -F --match 'some/*' 'some.%f'
-	ship closed -F --match 'closed/*' 'closed.%f'
+	ship some bk-ship -F 'some.%f' 'some/*'
+	ship closed bk-ship -F 'closed.%f' 'closed/*'
 	echo line | tee older/x older/x.1 older/x.2
 	touch -d yesterday older/x.?
 	chmod 0 older/x.?
-	ship older -F --history older older/x
-	ship typo -F typo typo/x
+	ship older bk-ship -F older older/x
+	ship typo bk-ship -F typo typo/x
 	stop typo
-	ship typo -F typo typo/x
-	ship unmatched -F --match 'unmatched/*' 'unmatched.%f'
+	ship typo bk-ship -F typo typo/x
+	ship unmatched bk-ship -F 'unmatched.%f' 'unmatched/*'
 	mkdir nojournal
-	ship journal -F --journal journal -- -D nojournal
-	ship full --listen "unix:$dir/full.socket" --max-connections 1 full
+	ship journal bk-journal -F journal -- -D nojournal
+	ship full bk-listen --max-connections 1 full "unix:$dir/full.socket"
 	start first socat -u "UNIX-CONNECT:$dir/full.socket" /dev/null
 	start second socat -u "UNIX-CONNECT:$dir/full.socket" /dev/null
 }

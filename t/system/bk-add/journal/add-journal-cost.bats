@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --journal lets journalctl filter and merge the files whose indexes are sound.
+# bk-journal lets journalctl filter and merge the files whose indexes are sound.
 # stores: local
 # bats file_tags=root,extra
 
@@ -206,7 +206,7 @@ os.pwrite(fd, b"\1", 16)' "$1"
 	run -1 grep omitted printed
 }
 
-@test "--resume ends if sharing fails after a boot whose last entry is omitted" {
+@test "a run ends if sharing fails after a boot whose last entry is omitted" {
 	wrap_journalctl '[[ $* != */proc/self/fd/* ]] || exit 1'
 	reboot_journald
 	journal_say 1

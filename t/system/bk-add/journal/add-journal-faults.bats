@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --journal stores what plain journalctl prints after a power cut, a reverted
+# bk-journal stores what plain journalctl prints after a power cut, a reverted
 # snapshot or a vacuum, and does not read old entries again.
 # stores: local
 # bats file_tags=root,extra

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --journal warns of cloned machines, and of files that vanish before their turn.
+# bk-journal warns of cloned machines, and of files that vanish before their turn.
 # stores: local
 # bats file_tags=root
 

@@ -1,4 +1,4 @@
-# The set-up and helpers of the tests of bk-add --journal.
+# The set-up and helpers of the tests of bk-journal.
 # shellcheck shell=bash
 
 setup() {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# bk-add --journal stores each entry of the systemd journal exactly once.
+# bk-journal stores each entry of the systemd journal exactly once.
 # stores: local
 # bats file_tags=root,extra
 
@@ -26,9 +26,9 @@ socket.send_fds(s, [], [fd])' "$1")
 @test "-F stores each entry once across kills and an outage" {
 	local i
 	for i in 1 2 3; do
-		start add with_journal bk-journal -F -T log
+		start add with_journal bk-journal -F log
 		seq "${i}0000" "${i}0999" | journal_send
-		wait_until 60 grep -q "\"${i}0000\"" add.out
+		wait_until 60 eval "bk-read log | grep -q '\"${i}0000\"'"
 		stop add KILL
 	done
 	start add with_journal bk-journal -F log
@@ -385,8 +385,8 @@ expires() {
 @test "an encrypted cursor is neither expired nor resumed without its key" {
 	bk-ledger keygen key
 	journal_say before
-	start add with_journal bk-journal -F -T --seal key log
-	wait_until 60 grep -q '"before"' add.out
+	start add with_journal bk-journal -F --seal key log
+	wait_until 60 eval "bk-read --seal key log | grep -q '\"before\"'"
 	stop add KILL
 	bk-ledger close "$(bk-ledger list -o '%l\n' log)"
 	bk-read --seal key log >before
@@ -406,8 +406,8 @@ expires() {
 	head -c 300K /dev/urandom >filler
 	send_field filler
 	journal_say last
-	start add with_journal bk-journal -F -T log
-	wait_until 60 grep -q '"last"' add.out
+	start add with_journal bk-journal -F log
+	wait_until 60 eval "bk-read log | grep -q '\"last\"'"
 	stop add KILL
 	bk-ledger close "$(bk-ledger list -o '%l\n' log)"
 	corrupt b1 EARLY

@@ -85,7 +85,7 @@ first_bookie_has() {
 }
 
 # bats test_tags=slow
-@test "bk-add -F records its position in the file after a repair has fenced it" {
+@test "bk-ship -F records its position in the file after a repair has fenced it" {
 	exec 7>app.log
 	start writer bk-ship --plain "${quorum[@]}" -F app app.log
 	fence_in_flight

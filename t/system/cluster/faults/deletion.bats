@@ -135,7 +135,7 @@ is_wiped() {
 	    --data "$dir/b1/data" --wipe -y
 }
 
-@test "bk-add --resume stores each line once despite a failed transaction" {
+@test "bk-ship stores each line once despite a failed transaction" {
 	local n
 	echo first >file
 	bk-ship --plain shipped file

@@ -17,7 +17,7 @@ takes_at_most() {
 	fail "$(<trips) round trips: ${*:2}"
 }
 
-@test "one line takes 11 round trips to add, 12 with --resume, and 6 to read" {
+@test "one line takes 11 round trips to add, 12 to ship, and 6 to read" {
 	proxied_cluster 3
 	append_line
 	unhindered bk-ship --plain log input
@@ -28,7 +28,7 @@ takes_at_most() {
 	takes_at_most 11 bk-add --wait -m line log
 }
 
-@test "with --line-time, one line takes 11 round trips to add, and 13 with --resume" {
+@test "with --line-time, one line takes 11 round trips to add, and 13 to ship" {
 	proxied_cluster 3
 	append_line() { echo "2020-01-01T00:00:0$((++second))Z line" >>input; }
 	append_line
@@ -135,7 +135,7 @@ read_with_loss() {
 	unhindered timeout 60 bk-read -f log
 }
 
-@test "bk-add --resume and bk-read handle each line once, whichever responses are lost" {
+@test "bk-ship and bk-read handle each line once, whichever responses are lost" {
 	proxied_cluster 3
 	append_line
 	unhindered bk-ship --plain log input

@@ -35,7 +35,7 @@ jobs_are() { [ "$(sub -s x --list -o '%i %e %d\n' t | paste -sd,)" = "$1" ]; }
 	[[ $output == *'--retry-for needs --dead-letter'* ]]
 	run -64 hub-sub "${retry_for[@]}" 1h --max-tries 3 t -- true
 	[[ $output == *'cannot be combined'* ]]
-	run -64 hub-sub --retry soon t -- true
+	run -64 hub-sub --retry-delay soon t -- true
 	[[ $output == *'option --retry-delay'* ]]
 }
 
