@@ -5,8 +5,7 @@
 #include "bk-ledger/balance/survey.h"
 
 /* Set the domains of the survey's bookies. The number of a domain is the index of one of
- * its bookies. A bookie that does not report its file systems, such as one of release
- * 0.3.0, counts as having its own. */
+ * its bookies. A bookie that does not report its file systems counts as having its own. */
 void balance_find_domains(struct bk_runtime *s, struct balance_survey *v);
 
 #endif

@@ -42,8 +42,8 @@ enum bk_status cookie_check(const struct bk_tree *tree,
  * storage must first have recorded the loss, which the cookies would hide. */
 enum bk_status cookie_restore(const struct bk_tree *tree,
     const struct cookie_subject *subject);
-/* Record the subject's paths in all cookies, because earlier releases insist on
- * them. The bookie must have locked its id, so that a second bookie on a copy of
+/* Record the subject's paths in all cookies, after the directories have
+ * moved. The bookie must have locked its id, so that a second bookie on a copy of
  * the directories cannot record its own paths. A failure is only logged, and
  * the next start tries again. */
 void cookie_update_paths(const struct bk_tree *tree,

@@ -12,8 +12,6 @@
 
 #include "bk-bookied/cluster/history/generation.h"
 
-#define ID_LOCK_RUNNING_PATH "-bk/running/%s"
-
 struct id_lock;
 
 struct id_lock_config {

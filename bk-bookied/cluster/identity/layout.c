@@ -142,8 +142,8 @@ refuse_repeated(const char *dir, const char *earlier)
 	return (BK_ECONFIG);
 }
 
-/* Earlier releases let a bookie repeat a path, so that remains allowed unless
- * the directories have moved. */
+/* An existing cookie may repeat a path, so that is allowed unless the directories
+ * have moved. */
 static enum bk_status
 check_repeated(const struct paths *p, bool is_moved)
 {

@@ -23,7 +23,7 @@ enum bk_status predecessor_await(struct id_lock_config *c, const char *lock,
     uint64_t generation);
 /* Wait until no other bookie is registered with an address of this bookie, and
  * fail if that registration is persistent. Close the connections that arrived
- * on `sockets` in the meantime. */
+ * on `sockets` in the meantime. Also fail beside a bookie of an unsafe release. */
 enum bk_status predecessor_await_address(const struct bk_tree *tree,
     const struct identity *self, const struct bk_sockets *sockets);
 

@@ -82,9 +82,6 @@ struct replica_check {
 	 * bookie at ensemble position p of fragment f. */
 	size_t *bookie_index;
 	size_t pending; /* Number of bookies with a pending `ticket`. */
-	/* A bookie's list of entry ids was too large or malformed, which broke
-	 * the connection. Reads must wait for a new connection. */
-	bool reconnecting;
 	enum bk_status failure;
 };
 

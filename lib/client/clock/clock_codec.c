@@ -1,10 +1,9 @@
 /*
  * clock_codec.c - converts a clock history to and from text.
  *
- * Each line has a letter for its kind, and numbers that follow spaces. Release
- * 0.2.0 reads only the first 4 KiB, and drops the timeline when it writes. The text
- * therefore starts with a summary in that release's terms, the forward jumps and the
- * lags of hubs, from which a missing timeline is rebuilt.
+ * Each line has a letter for its kind, and numbers that follow spaces. A text of release
+ * 0.2.0 has no timeline, but a summary of the forward jumps and the lags of hubs, from which
+ * the timeline is rebuilt.
  */
 #include "client/clock/clock_codec.h"
 
@@ -44,31 +43,6 @@ push(struct jump_list *l, int64_t at_ms, int64_t size_ms, bool sizes_add_up)
 	    (struct bk_clock_jump){MAX(at_ms, 0), MIN(size_ms, NUMBER_MAX)};
 }
 
-/* Return the jumps and lags that no step back has undone, the newest first. */
-static struct summary
-summarize(const struct bk_timeline *t)
-{
-	int64_t offset_ms = t->offset_ms;
-	struct summary sum = {0};
-
-	for (size_t i = t->n; i-- > 0;) {
-		const struct bk_span *s = &t->spans[i];
-		int64_t size_ms = offset_ms - s->offset_ms;
-
-		if (size_ms <= BK_CLOCK_TOLERANCE_MS)
-			continue;
-		if (s->kind == BK_SPAN_HUB) {
-			push(&sum.lags, s->ended_ms + offset_ms, size_ms,
-			    false);
-		} else if (s->kind == BK_SPAN_STORE) {
-			push(&sum.jumps, s->ended_ms + offset_ms, size_ms,
-			    true);
-			offset_ms = s->offset_ms;
-		}
-	}
-	return (sum);
-}
-
 struct output {
 	struct bk_buf *text;
 	bool failed;
@@ -84,23 +58,12 @@ put_line(struct output *o, char kind, const int64_t *numbers, size_t n)
 	o->failed |= bk_buf_put(o->text, "\n", 1) == -1;
 }
 
-static void
-put_reversed(struct output *o, char kind, const struct jump_list *l)
-{
-	for (size_t i = l->n; i-- > 0;)
-		put_line(o, kind,
-		    (int64_t[]){l->items[i].at_ms, l->items[i].size_ms}, 2);
-}
-
 int
 bk_clock_history_encode(const struct bk_clock_history *h, struct bk_buf *out)
 {
 	const struct bk_timeline *t = &h->timeline;
-	const struct summary sum = summarize(t);
 	struct output o = {.text = out};
 
-	put_reversed(&o, 'j', &sum.jumps);
-	put_reversed(&o, 'l', &sum.lags);
 	if (h->gap.size_ms > 0)
 		put_line(&o, 'g',
 		    (int64_t[]){h->gap.at_ms, h->gap.size_ms, h->gap_boot,

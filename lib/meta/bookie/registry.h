@@ -56,7 +56,7 @@ struct bk_service_info {
 	/* Property "bk.disk-full": the percentage of disk usage at which the bookie
 	 * becomes read-only, or 0 if unknown. */
 	int64_t disk_full;
-	/* Property "bk.lag": the bookie expires logs that have lagged ledgers. */
+	/* Property "bk.lag", without which release 0.7.0 takes the bookie for outdated. */
 	bool knows_lag;
 };
 
@@ -123,6 +123,8 @@ enum bk_status bk_cookie_remove(const struct bk_tree *tree,
 
 /* The node in which a bk-bookied records the age of its files, below the root. */
 #define BK_GENERATION_PATH "-bk/generations/%s"
+/* The ephemeral node that a bk-bookied has from before it registers until it exits. */
+#define BK_RUNNING_PATH "-bk/running/%s"
 /* Return BK_OK if a bookie has run with this id, even if it was retired since,
  * and BK_ENONODE if not. */
 enum bk_status bk_bookie_has_run(const struct bk_tree *tree,

@@ -122,7 +122,7 @@ in_copy() {
 	[ "$(bk-read --cluster local:link/store/ app)" = first ]
 	# The copy cannot tell the release of that bookie.
 	run -1 bk-ledger status --cluster "local:$dir/copy/store"
-	[[ $output != *'older release'* ]]
+	[[ $output != *'not supported'* ]]
 }
 
 @test "a copied store does not reach the hub that a socket starts for the original" {

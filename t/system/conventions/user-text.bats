@@ -42,10 +42,9 @@ endless() {
 	[[ $output == *'a?b?c?[2J??? \n é'* ]]
 }
 
-@test "the sources compare a sentence only to understand an earlier release" {
+@test "the sources compare no sentence" {
 	cd "$top"
 	# The code in the folder zk reads the responses of ZooKeeper.
-	run -0 grep -rPzl --include='*.c' --exclude-dir=zk \
+	run -1 grep -rPzl --include='*.c' --exclude-dir=zk \
 	    '\bstr(n?(case)?cmp|str)\([^()"]+"[^"\n]*[a-z] [a-z]+ [a-z]' bk-* hub-* lib
-	[ "$output" = bk-ledger/status/bookie_checks.c ]
 }

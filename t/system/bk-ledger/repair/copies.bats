@@ -75,10 +75,8 @@ is_quiet() {
 	bk-ledger dump >before
 	run -0 --separate-stderr bk-ledger replicate -n --copies 3 other
 	[[ $output = *$'\tCLOSED\t1\t6893\tother' ]]
-	[[ $stderr = *'release 0.3.0 or earlier cannot use the new copies'* ]]
 	bk-ledger dump | cmp - before
 	run -0 bk-ledger replicate --copies 3 app app
-	[ "$(grep -c 'release 0.3.0 or earlier cannot use' <<<"$output")" -eq 1 ]
 	[ "$(sizes app), $(sizes other)" = '3/3, 1/1' ]
 	bk-ledger dump >before
 	for n in 3 2 1; do

@@ -93,7 +93,7 @@ test_predecessor(const char *response, enum bk_status want)
 	struct bk_fiber *fiber = NULL;
 	struct bk_tree earlier = fixture_tree(&f);
 
-	bk_tree_path(&f.tree, running, ID_LOCK_RUNNING_PATH, "b1");
+	bk_tree_path(&f.tree, running, BK_RUNNING_PATH, "b1");
 	is_int(bk_node_create_path(earlier.meta, running, (struct bk_bytes){0},
 		   BK_NODE_EPHEMERAL, NULL),
 	    BK_OK, "the earlier process has a session");

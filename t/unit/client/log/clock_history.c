@@ -24,20 +24,43 @@ static const char paused[] = "j 1735084800000 4723200000\n"
 			     "l 1735718520000 230400000\n"
 			     "w 1 0 2592000000 1735718400000 1735718400000\n";
 
-/* Pass the history through its stored form. Release 0.2.0 drops the timeline. */
+/* Write the summary that a history of release 0.2.0 has instead of a timeline: the jumps and
+ * lags that no step back has undone, the oldest first. */
+static void
+put_summary(const struct bk_timeline *t, size_t n, int64_t offset_ms,
+    struct bk_buf *text)
+{
+	const struct bk_span *s;
+	bool is_jump, is_lag;
+	int64_t size_ms;
+
+	if (n == 0)
+		return;
+	s = &t->spans[n - 1];
+	size_ms = offset_ms - s->offset_ms;
+	is_jump = size_ms > BK_CLOCK_TOLERANCE_MS && s->kind == BK_SPAN_STORE;
+	is_lag = size_ms > BK_CLOCK_TOLERANCE_MS && s->kind == BK_SPAN_HUB;
+	put_summary(t, n - 1, is_jump ? s->offset_ms : offset_ms, text);
+	if ((is_jump || is_lag) &&
+	    bk_buf_printf(text, "%c %" PRId64 " %" PRId64 "\n",
+		is_jump ? 'j' : 'l', s->ended_ms + offset_ms, size_ms) == -1)
+		abort();
+}
+
+/* Pass the history through its stored form, optionally that of release 0.2.0. */
 static void
 store(struct bk_clock_history *h, bool drops_timeline)
 {
 	struct bk_buf text = {0};
-	struct bk_bytes kept;
-	const uint8_t *end;
 
+	if (drops_timeline) {
+		put_summary(&h->timeline, h->timeline.n, h->timeline.offset_ms,
+		    &text);
+		h->timeline.n = 0;
+	}
 	if (bk_clock_history_encode(h, &text) == -1)
 		abort();
-	kept = bk_buf_content(&text);
-	if (drops_timeline && (end = memchr(kept.data, 'c', kept.len)) != NULL)
-		kept.len = (size_t)(end - kept.data);
-	bk_clock_history_decode(kept, h);
+	bk_clock_history_decode(bk_buf_content(&text), h);
 	bk_buf_fini(&text);
 }
 
@@ -232,17 +255,10 @@ static void
 test_old_history(void)
 {
 	struct bk_clock_history h;
-	struct bk_buf text = {0};
-
-	tap_case("a history of release 0.2.0 stays readable for that release");
-	bk_clock_history_decode(bk_text_bytes(paused), &h);
-	ok(bk_clock_history_encode(&h, &text) == 0 &&
-		bk_buf_len(&text) > strlen(paused) &&
-		memcmp(bk_buf_head(&text), paused, strlen(paused)) == 0,
-	    "its lines are unchanged");
-	bk_buf_fini(&text);
 
 	tap_case("the merged jumps of release 0.2.0 age out");
+	bk_clock_history_decode(bk_text_bytes(paused), &h);
+	store(&h, false);
 	is_int(age_of(&h, 89 * DAY + 8 * HOUR, 85 * DAY + 40 * HOUR, true), 0,
 	    "the newest message");
 	for (int64_t day = 90; day < 120; day++) {
