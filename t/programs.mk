@@ -45,7 +45,7 @@ tests: system-tests $(units) $(powerloss)
 
 system-tests: all $(helpers) $(cluster) $(preloads)
 
-quick-tests: all $(helpers) $(preloads) \
+quick-tests: all $(helpers) $(cluster) $(preloads) \
 	$(foreach s,$(shell grep -L 'suite: slow' $(unit_sources) </dev/null),$(filter \
 	$(units),$(call unit,$s)))
 
@@ -103,8 +103,8 @@ cluster_objects = $(call object,$(wildcard t/sim/cluster/*.c t/sim/life/*.c) \
 hub_sim_parts = $(call object,$(wildcard t/sim/hubs/*.c) t/lib/hub_rules.c) \
 	$(BUILD)/hub-relay.a
 link_hidden = $(LD) -r --force-group-allocation -o $@ $(parts) && $(OBJCOPY) $(1:%=-G %) $@
-link_hub_sim = $(call link_hidden,hubs_run hubs_run_order hubs_run_queues hubs_run_undelayed \
-	hubs_run_unique retry_run)
+link_hub_sim = $(call link_hidden,hubs_run hubs_run_mixed hubs_run_order hubs_run_queues \
+	hubs_run_undelayed hubs_run_unique retry_run)
 
 $(BUILD)/obj/t/sim/hubs.o: $(hub_sim_parts)
 	$(call step,LINK) $(link_hub_sim)

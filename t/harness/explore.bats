@@ -15,7 +15,7 @@ setup() {
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
 	for name in t/random/{shipping,failover,operator,queues,backup,periods}/run \
 	    build/t/{clock_random,cluster,histories,powerloss,read_ahead} \
-	    build/t/hub_{jobs,promise,regions,requests,steering}; do
+	    build/t/hub_{jobs,mixed,promise,regions,requests,steering}; do
 		replace "$name"
 	done
 }

@@ -20,6 +20,7 @@
  *	cluster queues FIRST [LAST] add jobs that never finish (t/sim/hubs/queues.c)
  *	cluster unique FIRST [LAST] repeat unique ids (t/sim/hubs/unique.c)
  *	cluster order FIRST [LAST]  keep jobs in order, and pause them (t/sim/hubs/order.c)
+ *	cluster mixed FIRST [LAST]  mix all of these with deletions (t/sim/hubs/turnover.c)
  *	cluster disks FIRST [LAST]  run lost and restored disks (t/sim/life/disks.h)
  *	cluster growth FIRST [LAST] run clusters that gain machines (t/sim/life/growth.h)
  *	cluster parking FIRST [LAST] run writers that share ledgers (t/sim/life/parking.h)
@@ -68,6 +69,7 @@ static const struct kind {
     {"queues", hubs_run_queues},
     {"unique", hubs_run_unique},
     {"order", hubs_run_order},
+    {"mixed", hubs_run_mixed},
     {"disks", disks_run},
     {"growth", growth_run},
     {"parking", parking_run},
@@ -444,7 +446,7 @@ main(int argc, char **argv)
 		try_seeds(number(argv[1]), number(argv[2]));
 	} else {
 		errx(64,
-		    "usage: cluster [life | slow | takeover | hubs | queues | unique | order | disks | growth | parking] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
+		    "usage: cluster [life | slow | takeover | hubs | queues | unique | order | mixed | disks | growth | parking] [broken MUTANT] FIRST [LAST] | mutants | regressions | bad_bookie | retry");
 	}
 	return (tap_done());
 }

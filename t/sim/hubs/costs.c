@@ -11,6 +11,8 @@
 /* The traffic of an idle hub in a second, and that of opening or closing a ledger. */
 #define IDLE_BYTES 1000
 #define LEDGER_BYTES 4000
+/* The records of one round of the operator. */
+#define ROUND_BYTES 1000
 
 static void
 observe_shard(struct site *s, uint32_t shard)
@@ -132,6 +134,7 @@ costs_check(const struct site *s)
 	struct census c = {.life = &s->life};
 
 	mem_walk(s->life.store, count_node, &c);
+	bytes += w->nrounds * ROUND_BYTES;
 	/* A delayed message is stored twice. */
 	FOREACH(m, w->messages, w->nmessages)
 		bytes += ((int64_t)m->size + MESSAGE_OVERHEAD) *

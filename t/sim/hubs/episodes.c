@@ -316,6 +316,21 @@ await_orphan_scan(struct world *w, const struct site *s)
 		advance(w, BK_SECOND);
 }
 
+/* Without faults, the operator completes its current round or the next one. */
+static void
+await_deletion(struct world *w)
+{
+	const int deletions = w->ndeletions, rounds = w->nrounds;
+	const int64_t deadline = sim_now(w->sim) + 10 * MINUTE;
+
+	while (w->ndeletions == deletions && !has_failed(w)) {
+		if (w->nrounds > rounds + 2 || sim_now(w->sim) > deadline)
+			life_fail(w->life,
+			    "progress: the operator deletes no topic");
+		advance(w, BK_SECOND);
+	}
+}
+
 void
 episodes_run(struct world *w)
 {
@@ -330,6 +345,8 @@ episodes_run(struct world *w)
 		crash_queues(w, any_site(w));
 	if (episodes == 0 || sim_chance(w->sim, 150))
 		pass(w, sim_between(w->sim, 0, 2 * MINUTE));
+	if (w->has_turnover)
+		await_deletion(w);
 	/* The delayed messages must no longer change while they are listed. */
 	w->has_delays = false;
 	settle(w);

@@ -118,6 +118,8 @@ set_up(struct site *s)
 	for (int i = 0; i < s->nsubscribers; i++)
 		add_user(s, &s->subscribers[i], "sub", i, subscriber_main);
 	add_user(s, &s->historian, "historian", 0, subscriber_main);
+	if (s->world->has_turnover && is_first)
+		add_user(s, &s->operator, "operator", 0, operator_main);
 	if (sim_chance(l->sim, 200)) {
 		add_machine(s, &l->machines[l->nbookies + 1], "repair", 0);
 		(void)add_program(&l->machines[l->nbookies + 1],
@@ -135,7 +137,13 @@ tear_down(struct life *l)
 	mem_store_free(l->store);
 }
 
-enum { WITH_DELAYS = 1, WITH_QUEUES = 2, WITH_UNIQUE = 4, WITH_ORDER = 8 };
+enum {
+	WITH_DELAYS = 1,
+	WITH_QUEUES = 2,
+	WITH_UNIQUE = 4,
+	WITH_ORDER = 8,
+	WITH_TURNOVER = 16
+};
 
 static uint64_t
 run_world(uint64_t seed, unsigned features, bool verbose, char fault[200])
@@ -157,6 +165,7 @@ run_world(uint64_t seed, unsigned features, bool verbose, char fault[200])
 	w->has_queues = features & WITH_QUEUES;
 	w->has_unique = features & WITH_UNIQUE;
 	w->has_order = features & WITH_ORDER;
+	w->has_turnover = features & WITH_TURNOVER;
 	bk_common.cluster = LIFE_CLUSTER;
 	bk_log_to(on_log, w);
 	bk_log_level(verbose ? BK_LOG_DEBUG : BK_LOG_WARNING);
@@ -225,4 +234,13 @@ uint64_t
 hubs_run_order(uint64_t seed, bool verbose, char fault[200])
 {
 	return (run_world(seed, WITH_ORDER, verbose, fault));
+}
+
+uint64_t
+hubs_run_mixed(uint64_t seed, bool verbose, char fault[200])
+{
+	return (run_world(seed,
+	    WITH_DELAYS | WITH_QUEUES | WITH_UNIQUE | WITH_ORDER |
+		WITH_TURNOVER,
+	    verbose, fault));
 }

@@ -28,5 +28,7 @@ uint64_t hubs_run_queues(uint64_t seed, bool verbose, char fault[200]);
 uint64_t hubs_run_unique(uint64_t seed, bool verbose, char fault[200]);
 /* Run a seed whose workers keep each topic in order, and are paused now and then. */
 uint64_t hubs_run_order(uint64_t seed, bool verbose, char fault[200]);
+/* Run a seed with all of these, while an operator pauses and deletes further topics. */
+uint64_t hubs_run_mixed(uint64_t seed, bool verbose, char fault[200]);
 
 #endif

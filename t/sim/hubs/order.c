@@ -26,6 +26,14 @@ ordering_of(const struct reading *r)
 	return (&r->user->site->orderings[r->topic]);
 }
 
+/* An endless job would hold up its topic for ever. */
+bool
+is_ordered(const struct reading *r)
+{
+	return (is_worker(r->user) && r->user->site->world->has_order &&
+	    !has_endless_jobs(r));
+}
+
 static void
 check_pause(const struct reading *r, const struct bk_hub_message *got)
 {
@@ -55,7 +63,7 @@ order_run_job(struct reading *r, const struct bk_hub_response *delivery)
 	const uint64_t id = delivery->message.id;
 	struct life *l = r->user->machine.life;
 
-	if (!r->user->site->world->has_order)
+	if (!is_ordered(r))
 		return (false);
 	if (id > o->finished + 1 || id < o->started)
 		life_fail(l,

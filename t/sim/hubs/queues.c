@@ -29,12 +29,19 @@ has_queue(const struct user *u)
 }
 
 bool
+has_endless_jobs(const struct reading *r)
+{
+	return (
+	    has_queue(r->user) && outcome_of(r->topic, 1) != BK_OUTCOME_DONE);
+}
+
+bool
 queue_run_job(struct reading *r, const struct bk_hub_response *delivery)
 {
 	struct bk_hub_outcome o = {.id = delivery->message.id,
 	    .kind = outcome_of(r->topic, delivery->message.id)};
 
-	if (!has_queue(r->user) || outcome_of(r->topic, 1) == BK_OUTCOME_DONE)
+	if (!has_endless_jobs(r))
 		return (false);
 	if (o.kind == BK_OUTCOME_FAILED) {
 		o.tries = delivery->tries + 1;

@@ -40,12 +40,13 @@ ignore(void *arg)
 	(void)arg;
 }
 
-static struct bk_hub *
-connect_user(struct user *u)
+static const struct bk_hub_events user_events = {.published = on_published,
+    .writable = ignore,
+    .outage = on_outage};
+
+struct bk_hub *
+user_connect(struct user *u, const struct bk_hub_events *events)
 {
-	static const struct bk_hub_events events = {.published = on_published,
-	    .writable = ignore,
-	    .outage = on_outage};
 	const struct site *s = u->site;
 	const char *addresses[HUBS];
 	const struct bk_hub_config config = {.addresses = addresses,
@@ -54,7 +55,7 @@ connect_user(struct user *u)
 
 	for (int i = 0; i < s->nhubs; i++)
 		addresses[i] = s->hubs[i].address;
-	return (sim_checked(bk_hub_new(u->program->loop, &config, &events, u)));
+	return (sim_checked(bk_hub_new(u->program->loop, &config, events, u)));
 }
 
 /* Return false if the process has been killed. */
@@ -110,7 +111,7 @@ void
 publisher_main(struct program *p)
 {
 	struct user *u = p->arg;
-	struct bk_hub *h = connect_user(u);
+	struct bk_hub *h = user_connect(u, &user_events);
 
 	if (u == u->site->publishers && u->site->nrules == 0)
 		set_rules(u->site, h);
@@ -340,8 +341,7 @@ subscribe(struct bk_subscriber *s, struct reading *r)
 		    has_queue(r->user) ? 4 : 500)},
 	    .seek = is_historian(r->user) ? BK_SEEK_START : BK_SEEK_NONE};
 
-	params.prefs.has_per_topic =
-	    is_worker(r->user) && r->user->site->world->has_order;
+	params.prefs.has_per_topic = is_ordered(r);
 	params.prefs.per_topic = params.prefs.has_per_topic;
 	if (r->source == NULL)
 		(void)bk_subscriber_add(s, topic_name(r->topic));
@@ -356,7 +356,7 @@ void
 subscriber_main(struct program *p)
 {
 	struct user *u = p->arg;
-	struct bk_hub *h = connect_user(u);
+	struct bk_hub *h = user_connect(u, &user_events);
 	struct bk_subscriber *s = subscriber_new(u, h);
 	unsigned role = (is_worker(u) ? BK_ROLE_WORKER : 0U) |
 	    (has_queue(u) ? BK_ROLE_INDIVIDUAL : 0U);

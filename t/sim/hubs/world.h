@@ -90,6 +90,7 @@ struct site {
 	int npublishers, nsubscribers;
 	bool has_workers;      /* The subscribers share one subscription. */
 	struct user historian; /* Reads the retained messages in the end. */
+	struct user operator;  /* Creates and deletes topics; see turnover.c. */
 	int nfull_disks;
 	int nrules;      /* The retention rules that have been stored. */
 	bool has_listed; /* The historian has listed the delayed messages. */
@@ -130,17 +131,20 @@ struct world {
 	struct site sites[SITES];
 	int nsites, nshards;
 	int64_t ledger_size, began;
-	bool has_delays;  /* Publishers delay and cancel some messages. */
-	bool has_queues;  /* Some jobs never finish; see queues.c. */
-	bool has_unique;  /* Publishers repeat messages; see unique.c. */
-	bool has_order;   /* Jobs are ordered and paused; see order.c. */
-	bool has_started; /* Every hub has been ready. */
+	bool has_delays;   /* Publishers delay and cancel some messages. */
+	bool has_queues;   /* Some jobs never finish; see queues.c. */
+	bool has_unique;   /* Publishers repeat messages; see unique.c. */
+	bool has_order;    /* Jobs are ordered and paused; see order.c. */
+	bool has_turnover; /* Topics are deleted; see turnover.c. */
+	bool has_started;  /* Every hub has been ready. */
 
 	struct message messages[MESSAGES];
 	int nmessages;
 	int ncomplete; /* So many messages at the start need no more work. */
 	/* From this time on, the hubs must serve promptly. It may be BK_FOREVER. */
 	int64_t serves_from;
+
+	int nnames, nrounds, ndeletions; /* The operator's work so far. */
 
 	unsigned kinds; /* One bit for each kind of fault; see faults.c. */
 	int nfaults;
@@ -160,6 +164,7 @@ int host_shards(const struct hub_host *h);
 void host_check_rules(const struct hub_host *h);
 
 /* users.c */
+struct bk_hub *user_connect(struct user *u, const struct bk_hub_events *events);
 void publisher_main(struct program *p);
 void publisher_feed(struct user *u, int topic, int n);
 void subscriber_main(struct program *p);
@@ -205,18 +210,24 @@ bool unique_repeat_ended(void *tag, enum bk_status status, uint64_t id);
 
 /* queues.c */
 bool has_queue(const struct user *u);
+/* Return whether some jobs of the topic never finish. */
+bool has_endless_jobs(const struct reading *r);
 /* Report on a job, or return false if its topic has only ordinary messages. */
 bool queue_run_job(struct reading *r, const struct bk_hub_response *delivery);
 void queue_check_lag(const struct reading *r,
     const struct bk_hub_response *position);
 
 /* order.c */
+bool is_ordered(const struct reading *r);
 void order_check_arrival(const struct reading *r);
 /* Check the start of a job. Return true if its try has failed at once. */
 bool order_run_job(struct reading *r, const struct bk_hub_response *delivery);
 void order_note_end(const struct reading *r);
 /* Perhaps pause or resume a topic. */
 void order_operate(const struct user *u, struct bk_hub *h);
+
+/* turnover.c */
+void operator_main(struct program *p);
 
 /* faults.c */
 enum {
