@@ -4,5 +4,5 @@ $(BUILD)/obj/%.o: private warnings = -w
 # Some system cases use these programs, which are linked with libbk statically.
 all: $(BUILD)/t/helper/libbk_log $(BUILD)/t/helper/libbk_interrupt
 
-# This test runs the programs instead of linking their code.
-$(BUILD)/t/hub_rights: | all
+# These tests run the programs instead of linking their code.
+$(BUILD)/t/hub_rights $(BUILD)/t/peer_keys: | all
