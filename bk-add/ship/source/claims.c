@@ -51,7 +51,8 @@ rotates_into(const struct source *s, const char *name)
 static bool
 was_moved_or_compressed(const struct candidate *c)
 {
-	return (file_was_moved(&c->file->info) || seems_compressed(c));
+	return (
+	    file_was_moved(&c->file->info) || candidate_seems_compressed(c));
 }
 
 /* Return whether `c`, which has the name `name`, is a rotated file of `s` by its name and its
@@ -93,7 +94,7 @@ may_share_files(const struct scan *scan)
 {
 	const struct source *s = scan->s;
 	const struct candidate *live = scan->live;
-	const struct generation *g = live_generation(s);
+	const struct generation *g = source_live_generation(s);
 	bool is_unread = g == NULL || g->p.offset <= progress_start(&g->p);
 
 	if (live != NULL && is_unread &&
@@ -189,7 +190,7 @@ static bool
 is_left_to(const struct source *original, const struct candidate *live)
 {
 	return (live->file->info.mtime >= original->horizon.modified ||
-	    is_forgotten(original, live));
+	    candidate_is_forgotten(original, live));
 }
 
 /* Return whether the live file may be a rotator's copy of a file that still exists. The
@@ -201,12 +202,12 @@ may_be_unfinished_copy(const struct scan *scan, const struct source *original)
 	const struct candidate *c = scan->live;
 	const struct file_info *info = &c->file->info;
 	const struct generation *g =
-	    original != NULL ? live_generation(original) : NULL;
+	    original != NULL ? source_live_generation(original) : NULL;
 
-	if (original == NULL && !seems_compressed(c))
+	if (original == NULL && !candidate_seems_compressed(c))
 		return (false);
 	if (!file_info_is(info, s->newcomer.inode, s->newcomer.birth) ||
-	    seems_compressed(c) ||
+	    candidate_seems_compressed(c) ||
 	    (g != NULL && g->file != NULL &&
 		mark_is_prefix(c->file, info->size, g->file)))
 		s->newcomer = *info;
@@ -298,7 +299,8 @@ judge_path(const struct scan *scan)
 	if (is_rotated_name &&
 	    is_rotated_from(original, c, path_name(s->path))) {
 		bool has_owner = is_left_to(original, c) ||
-		    (seems_compressed(c) && group_knows_copy(s, c->file));
+		    (candidate_seems_compressed(c) &&
+			group_knows_copy(s, c->file));
 
 		return (has_owner ? VERDICT_CEDED : VERDICT_ARCHIVE);
 	}

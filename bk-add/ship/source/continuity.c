@@ -317,7 +317,8 @@ is_single_step(const struct scan *scan, const struct change *change)
 		return (s->retired);
 	/* A logger that numbers its files upwards has moved on to a new path. */
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (scan->live == NULL && is_duty(s, c) && !seems_compressed(c))
+		if (scan->live == NULL && candidate_is_duty(s, c) &&
+		    !candidate_seems_compressed(c))
 			return (false);
 	return (!change->had_lines && !change->moved && rotated->named &&
 	    rotated->file != NULL &&

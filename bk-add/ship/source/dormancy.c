@@ -56,7 +56,7 @@ dormancy_update(struct source *s, struct generation *g)
 void
 dormancy_save(struct source *s, struct position *p)
 {
-	const struct generation *g = live_generation(s);
+	const struct generation *g = source_live_generation(s);
 
 	if (g != NULL && is_idle_for(g, UNUSED_SECONDS * BK_SECOND))
 		p->idle_at = bk_wall_ms() / 1000;
@@ -91,7 +91,7 @@ dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 		    c->membership != MEMBER_SOURCE &&
 		    c->file->info.mtime > g->p.mtime)
 			return (false);
-	if (scan->live != NULL && is_same_file(g, scan->live))
+	if (scan->live != NULL && candidate_has_inode_of(scan->live, g))
 		return (true);
 	/* The application may still write to a file that was rotated out of sight. */
 	if (scan->live != NULL && !a->has_deletion)

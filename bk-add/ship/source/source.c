@@ -68,7 +68,7 @@ report_early_losses(struct source *s)
 }
 
 struct generation *
-live_generation(const struct source *s)
+source_live_generation(const struct source *s)
 {
 	for (size_t i = s->n; i-- > 0;)
 		if (s->generations[i]->live)
@@ -141,7 +141,7 @@ discover(struct scan *scan)
 static void
 mark_active(struct source *s)
 {
-	struct generation *last = NULL, *live = live_generation(s);
+	struct generation *last = NULL, *live = source_live_generation(s);
 
 	for (size_t i = 0; i < s->n; i++) {
 		struct generation *g = s->generations[i];
@@ -164,13 +164,13 @@ mark_active(struct source *s)
 static bool
 was_copied_empty(const struct scan *scan)
 {
-	const struct generation *live = live_generation(scan->s);
+	const struct generation *live = source_live_generation(scan->s);
 	int64_t recorded = scan->s->horizon.modified;
 
 	if (live == NULL || !live->was_empty || live->p.mtime <= recorded)
 		return (false);
 	for (struct candidate *c = scan->files; c < scan->files + scan->n; c++)
-		if (!c->live && has_likely_name(scan->s, c) &&
+		if (!c->live && candidate_has_likely_name(scan->s, c) &&
 		    c->file->info.mtime >= recorded)
 			return (true);
 	return (false);
@@ -283,7 +283,7 @@ scan_once(struct source *s)
 		scan_include_successors(&scan);
 	if ((s->settled = scan_locate(&scan)))
 		scan_discover_live(&scan);
-	live = live_generation(s);
+	live = source_live_generation(s);
 	s->horizon.pending |= s->scanned && live == NULL && !s->single;
 	if (s->settled && !s->single && !s->leaves_path &&
 	    (s->horizon.pending || scan_has_duties(&scan)) &&
@@ -305,7 +305,7 @@ scan_once(struct source *s)
 static bool
 needs_scan(struct source *s, bool notified)
 {
-	const struct generation *g = live_generation(s);
+	const struct generation *g = source_live_generation(s);
 	struct file_info live = {0};
 
 	if (s->is_suspended)
@@ -545,7 +545,7 @@ correct_clock(struct source *s, const struct position *p)
 static void
 restart(struct source *s)
 {
-	struct generation *live = live_generation(s);
+	struct generation *live = source_live_generation(s);
 
 	report_early_losses(s);
 	if (live != NULL) {
@@ -584,7 +584,7 @@ has_witnessed(const struct source *s, const struct position *p)
 	while (may_follow_unread(p, (size_t)(last - p->generations)))
 		last--;
 	/* The files of a logger that counts upwards do not pass through the path. */
-	if (s->group != NULL && live_generation(s) == NULL)
+	if (s->group != NULL && source_live_generation(s) == NULL)
 		return (false);
 	for (size_t i = 0; i < s->n && s->settled && s->early_losses == 0; i++)
 		if (s->generations[i]->p.inode == last->inode &&
@@ -692,7 +692,7 @@ advance_horizon(struct source *s)
 static void
 prune(struct source *s, const struct generation *current)
 {
-	const struct generation *pinned = pinned_generation(s);
+	const struct generation *pinned = source_pinned_generation(s);
 	size_t started = 0;
 
 	for (size_t i = s->n; i-- > 0;) {
@@ -713,7 +713,7 @@ void
 source_position(struct source *s, struct generation *current,
     struct position *p)
 {
-	const struct generation *pinned = pinned_generation(s);
+	const struct generation *pinned = source_pinned_generation(s);
 	size_t excess = 0;
 
 	for (size_t i = 0; i < s->n; i++) {

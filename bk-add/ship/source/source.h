@@ -233,7 +233,7 @@ void source_refresh(struct source *s, bool notified);
 /* Make the source scan its files soon. */
 void source_request_scan(struct source *s);
 /* Return the generation whose file is at the path, or NULL. */
-struct generation *live_generation(const struct source *s);
+struct generation *source_live_generation(const struct source *s);
 /* Return whether all generations and their first lines have been found. */
 bool source_is_ready(const struct source *s);
 /* Return whether the scans stay incomplete until the log has stored the pending lines. */

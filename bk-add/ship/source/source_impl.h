@@ -59,25 +59,29 @@ struct candidate *scan_find(const struct scan *scan, uint64_t inode,
 /* Close the file of `c`, unless it has another owner or no name. Close a held file only
  * if descriptors are scarce. */
 void candidate_close(const struct candidate *c);
-bool is_same_file(const struct generation *g, const struct candidate *c);
-bool has_related_name(const struct candidate *c);
+bool candidate_has_inode_of(const struct candidate *c,
+    const struct generation *g);
+bool candidate_has_related_name(const struct candidate *c);
 /* Return whether `c` matches the pattern, and is named after the source. */
-bool is_related_match(const struct candidate *c);
+bool candidate_is_related_match(const struct candidate *c);
 /* Return whether the name alone suggests a rotated version of the file. The first
  * rotation may choose any possible name that is new, unless that could be the matching
  * file of another program. */
-bool has_likely_name(const struct source *s, const struct candidate *c);
+bool candidate_has_likely_name(const struct source *s,
+    const struct candidate *c);
 /* Return whether `c` is a copy of the live file, which was not truncated. */
-bool is_copy_of_live(const struct scan *scan, const struct candidate *c);
+bool candidate_is_copy_of_live(const struct scan *scan,
+    const struct candidate *c);
 /* Return whether the source must account for `c`; see group.h. */
-bool is_duty(const struct source *s, const struct candidate *c);
-bool seems_compressed(const struct candidate *c);
+bool candidate_is_duty(const struct source *s, const struct candidate *c);
+bool candidate_seems_compressed(const struct candidate *c);
 /* Return whether a rotator that shifts its numbers may have compressed the source's file
  * to `name`, as it does app.1.log to app.2.log.gz. */
-bool is_compressed_sibling(const struct source *s, const char *name);
+bool source_is_compressed_sibling(const struct source *s, const char *name);
 /* Return whether another file has a better claim to the name of `c` than the
  * source, as web2.log has to web2.log.1. */
-bool belongs_to_other(const struct source *s, const struct candidate *c);
+bool candidate_belongs_to_other(const struct source *s,
+    const struct candidate *c);
 /* Record that `name` is that of a rotated file, and return its shape. */
 uint64_t source_learn_shape(struct source *s, const char *name);
 /* Add the files whose names have the shape of the rotated files. */
@@ -104,7 +108,7 @@ bool generation_update(struct source *s, struct generation *g);
 /* Return the generation that was compressed under the source's own name, as in app.log.gz,
  * or NULL. With a selection, the position keeps it at any age, because a file with that name
  * would otherwise be stored again in a log of its own. */
-const struct generation *pinned_generation(const struct source *s);
+const struct generation *source_pinned_generation(const struct source *s);
 /* Return whether `g` is so old that it remains only by being pinned. The position may then
  * have dropped the generations that directly followed it. */
 bool generation_may_precede_gap(const struct source *s,
@@ -132,7 +136,7 @@ void scan_include_successors(struct scan *scan);
  * generation was left out. */
 bool scan_discover_rotated(struct scan *scan);
 /* Return whether `c` may hold a generation that was dropped from the position. */
-bool is_forgotten(const struct source *s, const struct candidate *c);
+bool candidate_is_forgotten(const struct source *s, const struct candidate *c);
 /* Warn about late writes to rotated files that are too old to be recorded. */
 void scan_check_forgotten(struct scan *scan);
 /* Count an event about the source's path. */

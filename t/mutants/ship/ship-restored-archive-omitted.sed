@@ -3,4 +3,4 @@
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a restored archive is stored although the position has forgotten some files
 # expect: has_once
-s/is_forgotten(original, live))/source_may_have_forgotten(original))/
+s/candidate_is_forgotten(original, live))/source_may_have_forgotten(original))/

@@ -93,7 +93,7 @@ test_forgetting(void)
 	unread = g->p.id;
 	s->generations[1]->p.mtime = INT64_MAX - 1;
 	recent = s->generations[1]->p.id;
-	source_position(s, live_generation(s), &p);
+	source_position(s, source_live_generation(s), &p);
 	ok(p.n <= OLD_GENERATIONS, "some are forgotten");
 	ok(p.generations[0].id == unread, "one with unread lines stays");
 	ok(p.generations[1].id == recent, "one beyond the horizon stays");
@@ -119,7 +119,7 @@ static void
 test_release(void)
 {
 	struct follow *f = begin("one\n");
-	struct generation *g = live_generation(&f->source);
+	struct generation *g = source_live_generation(&f->source);
 
 	tap_case("the release of a deleted file with unread lines is a loss");
 	if (unlink(path) == -1)
