@@ -27,14 +27,10 @@
 static bool
 has_own_rotation(const struct source *s)
 {
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
+	GENERATIONS_FOREACH(g, s)
 		if (g->named && !g->live && g->file != NULL &&
-		    source_relation(s, path_name(g->file->path)) >=
-			RELATION_LIKELY)
+		    source_relation(s, generation_name(g)) >= RELATION_LIKELY)
 			return (true);
-	}
 	return (false);
 }
 
@@ -48,13 +44,6 @@ rotates_into(const struct source *s, const char *name)
 	    source_shape(s, name) == s->horizon.shape);
 }
 
-static bool
-was_moved_or_compressed(const struct candidate *c)
-{
-	return (
-	    file_was_moved(&c->file->info) || candidate_seems_compressed(c));
-}
-
 /* Return whether `c`, which has the name `name`, is a rotated file of `s` by its name and its
  * past. A file that was written after its last renaming may instead be another program's,
  * unless the rotations of `s` have already passed its number. */
@@ -64,21 +53,18 @@ is_rotated_from(const struct source *s, const struct candidate *c,
 {
 	bool has_passed = false;
 
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
-		has_passed |= g->named && g->file != NULL &&
+	GENERATIONS_FOREACH(g, s)
+		has_passed |= generation_has_path(g) &&
 		    g->shape == s->horizon.shape &&
-		    strverscmp(path_name(g->file->path), name) > 0;
-	}
+		    strverscmp(generation_name(g), name) > 0;
 	return (rotates_into(s, name) &&
-	    (has_passed || was_moved_or_compressed(c)));
+	    (has_passed || candidate_was_moved_or_compressed(c)));
 }
 
 bool
 claims_is_vacated(const struct source *s, const struct candidate *c)
 {
-	const char *name = path_name(c->file->path);
+	const char *name = candidate_name(c);
 	const struct source *other;
 
 	if (!is_rotated_from(s, c, name) ||
@@ -95,19 +81,19 @@ may_share_files(const struct scan *scan)
 	const struct source *s = scan->s;
 	const struct candidate *live = scan->live;
 	const struct generation *g = source_live_generation(s);
-	bool is_unread = g == NULL || g->p.offset <= progress_start(&g->p);
+	bool is_unread = g == NULL || !progress_has_stored(&g->p);
 
 	if (live != NULL && is_unread &&
-	    ((live->file->info.size > 0 && was_moved_or_compressed(live)) ||
+	    ((live->file->info.size > 0 &&
+		 candidate_was_moved_or_compressed(live)) ||
 		(!live->taken && !has_own_rotation(s))))
 		return (true);
-	for (struct candidate *c = scan->files; c < scan->files + scan->n;
-	     c++) {
+	CANDIDATES_FOREACH(c, scan) {
 		bool has_moved_here = c->taken && c->named && !c->live;
 
 		if (has_moved_here ?
 			c->has_log || c->relation == RELATION_NONE :
-			c->has_log && rotates_into(s, path_name(c->file->path)))
+			c->has_log && rotates_into(s, candidate_name(c)))
 			return (true);
 	}
 	return (s->only_finishes || s->leaves_path ||
@@ -189,7 +175,7 @@ drop_shared_generations(struct scan *scan)
 static bool
 is_left_to(const struct source *original, const struct candidate *live)
 {
-	return (live->file->info.mtime >= original->horizon.modified ||
+	return (file_is_recent(original, &live->file->info) ||
 	    candidate_is_forgotten(original, live));
 }
 
@@ -260,12 +246,9 @@ is_claimed(struct source *s, const struct file_info *live)
 static bool
 has_lost_live(const struct source *s)
 {
-	for (size_t i = 0; i < s->n; i++) {
-		const struct generation *g = s->generations[i];
-
+	GENERATIONS_FOREACH(g, s)
 		if (g->replaced || (g->lost && !g->p.rotated))
 			return (true);
-	}
 	return (false);
 }
 
@@ -305,13 +288,13 @@ judge_path(const struct scan *scan)
 		return (has_owner ? VERDICT_CEDED : VERDICT_ARCHIVE);
 	}
 	relatives = group->ops->check_relatives(group->arg, s,
-	    was_moved_or_compressed(c));
+	    candidate_was_moved_or_compressed(c));
 	if (relatives == RELATIVES_FAILED)
 		return (VERDICT_POSTPONED);
 	if (relatives == RELATIVES_PENDING ||
 	    may_be_unfinished_copy(scan, original))
 		return (VERDICT_WAIT);
-	if (was_moved_or_compressed(c))
+	if (candidate_was_moved_or_compressed(c))
 		return (has_shifted_sibling(s) ? VERDICT_ARCHIVE : VERDICT_OWN);
 	/* This is a rotator's copy, or the new file of a program with such a name. */
 	return (is_rotated_name && !has_lost_live(s) ? VERDICT_ARCHIVE :
@@ -323,9 +306,7 @@ judge_path(const struct scan *scan)
 static void
 mark_rotated(struct source *s)
 {
-	for (size_t i = 0; i < s->n; i++) {
-		struct generation *g = s->generations[i];
-
+	GENERATIONS_FOREACH(g, s) {
 		s->modified |= g->lost && !g->p.rotated;
 		g->p.rotated |= g->lost;
 	}

@@ -27,9 +27,9 @@ source_idle_time(const struct source *s)
 {
 	int64_t last = INT64_MIN;
 
-	for (size_t i = 0; i < s->n; i++)
-		if (s->generations[i]->file != NULL)
-			last = MAX(last, s->generations[i]->written);
+	GENERATIONS_FOREACH(g, s)
+		if (g->file != NULL)
+			last = MAX(last, g->written);
 	return (last != INT64_MIN ? bk_clock_now() - last : 0);
 }
 
@@ -45,8 +45,9 @@ dormancy_update(struct source *s, struct generation *g)
 		s->has_idle_position = false;
 		watch_schedule(s->watch, &s->watcher,
 		    g->written + SOURCE_DORMANT);
-	} else if (progress_left(&g->p) <= 0 || g->scanned >= g->p.seen.end) {
-		s->modified |= g->p.head.len > 0 && !s->has_idle_position &&
+	} else if (!progress_has_unread(&g->p) || g->scanned >= g->p.seen.end) {
+		s->modified |= !progress_is_empty(&g->p) &&
+		    !s->has_idle_position &&
 		    is_idle_for(g, UNUSED_SECONDS * BK_SECOND);
 		s->arrivals.has_write &= g->dormant;
 		g->dormant = true;
@@ -82,7 +83,7 @@ dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 {
 	const struct arrivals *a = &scan->s->arrivals;
 
-	if (!g->dormant || a->has_overflow || progress_left(&g->p) > 0)
+	if (!g->dormant || a->has_overflow || progress_has_unread(&g->p))
 		return (false);
 	/* A newer rotated file shows that more has happened. */
 	for (const struct candidate *c = scan->files; c < scan->files + scan->n;

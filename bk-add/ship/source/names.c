@@ -41,6 +41,12 @@ names_plain_length(const char *name)
 }
 
 bool
+names_has_compression_suffix(const char *name)
+{
+	return (name[names_plain_length(name)] != '\0');
+}
+
+bool
 names_is_compressed(const char *name, const char *plain)
 {
 	size_t len = names_plain_length(name);

@@ -49,6 +49,8 @@ bool names_are_siblings(const char *a, const char *b);
 bool names_is_series(uint64_t shape);
 /* Return the length of `name` without the suffix of a compression program. */
 size_t names_plain_length(const char *name);
+/* Return whether `name` has such a suffix. */
+bool names_has_compression_suffix(const char *name);
 /* Return whether `name` is `plain` with such a suffix. */
 bool names_is_compressed(const char *name, const char *plain);
 /* Return whether `name` is that of a file which svlogd found after a crash. svlogd may

@@ -1,17 +1,6 @@
 /*
  * source.h - tracks the generations of one log file (see position.h), and knows
- * which file on disk holds each of them.
- *
- * A generation is identified by its content. Inodes and times only break ties,
- * and names only rule files out. After a rotation, the file that holds the last
- * known generation shows how the rotator names its files. Newer files with names
- * of that shape are the generations in between. Rotators delete the oldest file
- * first, so none of them is missing as long as a known generation is on disk.
- *
- * A scan has three steps. locate.c finds the file of each known generation among
- * those that candidates.c lists, and claims.c leaves out the files of other sources.
- * discover.c adds the new generations.
- * continuity.c warns unless it can prove that no generation is missing.
+ * which file on disk holds each of them. recognition.h explains how.
  */
 #ifndef ADD_SOURCE_H
 #define ADD_SOURCE_H

@@ -2,7 +2,10 @@
 #ifndef ADD_SOURCE_IMPL_H
 #define ADD_SOURCE_IMPL_H
 
-#include "bk-add/ship/source/source.h"
+#include "bk-add/ship/source/recognition.h"
+
+#include <errno.h>
+#include <sys/param.h>
 
 /* A copy may seem older than its original by this much, because some programs
  * round times and the original may be written after it was copied. */
@@ -46,10 +49,50 @@ struct scan {
 	bool is_archive;
 };
 
-/* candidates.c */
+/* These loops go from the oldest to the newest. The body must not add or remove an element. */
+#define CANDIDATES_FOREACH(c, scan) \
+	for (struct candidate *c = (scan)->files; \
+	     (c) < (scan)->files + (scan)->n; (c)++)
+#define GENERATIONS_FOREACH(g, s) \
+	for (struct generation **g##_at = (s)->generations, *g; \
+	     g##_at < (s)->generations + (s)->n && ((g) = *g##_at, true); \
+	     g##_at++)
+
+/* evidence.c */
 
 const char *path_name(const char *path);
+/* Return the name of the file to which the source's path leads. */
+const char *source_target_name(const struct source *s);
 uint64_t source_shape(const struct source *s, const char *name);
+/* Record that `name` is that of a rotated file, and return its shape. */
+uint64_t source_learn_shape(struct source *s, const char *name);
+/* Return whether `name` has the recorded shape. */
+bool source_has_shape(const struct source *s, const char *name);
+/* Return whether a rotator that shifts its numbers may have compressed the source's file
+ * to `name`, as it does app.1.log to app.2.log.gz. */
+bool source_is_compressed_sibling(const struct source *s, const char *name);
+bool candidate_has_related_name(const struct candidate *c);
+/* Return whether `c` matches the pattern, and is named after the source. */
+bool candidate_is_related_match(const struct candidate *c);
+/* Return whether the name alone suggests a rotated version of the file. */
+bool candidate_has_likely_name(const struct source *s,
+    const struct candidate *c);
+/* Return whether another file has a better claim to the name of `c` than the
+ * source, as web2.log has to web2.log.1. */
+bool candidate_belongs_to_other(const struct source *s,
+    const struct candidate *c);
+bool candidate_seems_compressed(const struct candidate *c);
+bool candidate_was_moved_or_compressed(const struct candidate *c);
+/* Return whether `c` is compressed, and was not given the time of its original. */
+bool candidate_has_renewed_time(const struct candidate *c);
+/* recognition.h defines these four terms. */
+bool candidate_is_duty(const struct source *s, const struct candidate *c);
+bool candidate_is_successor(const struct source *s, const struct candidate *c);
+bool candidate_is_forgotten(const struct source *s, const struct candidate *c);
+bool candidate_is_foreign(const struct source *s, const struct candidate *c);
+
+/* candidates.c */
+
 /* List the files that may hold generations of `s`. */
 void scan_init(struct scan *scan, struct source *s);
 void scan_fini(struct scan *scan);
@@ -59,31 +102,8 @@ struct candidate *scan_find(const struct scan *scan, uint64_t inode,
 /* Close the file of `c`, unless it has another owner or no name. Close a held file only
  * if descriptors are scarce. */
 void candidate_close(const struct candidate *c);
-bool candidate_has_inode_of(const struct candidate *c,
-    const struct generation *g);
-bool candidate_has_related_name(const struct candidate *c);
-/* Return whether `c` matches the pattern, and is named after the source. */
-bool candidate_is_related_match(const struct candidate *c);
-/* Return whether the name alone suggests a rotated version of the file. The first
- * rotation may choose any possible name that is new, unless that could be the matching
- * file of another program. */
-bool candidate_has_likely_name(const struct source *s,
-    const struct candidate *c);
-/* Return whether `c` is a copy of the live file, which was not truncated. */
-bool candidate_is_copy_of_live(const struct scan *scan,
-    const struct candidate *c);
-/* Return whether the source must account for `c`; see group.h. */
-bool candidate_is_duty(const struct source *s, const struct candidate *c);
-bool candidate_seems_compressed(const struct candidate *c);
-/* Return whether a rotator that shifts its numbers may have compressed the source's file
- * to `name`, as it does app.1.log to app.2.log.gz. */
-bool source_is_compressed_sibling(const struct source *s, const char *name);
-/* Return whether another file has a better claim to the name of `c` than the
- * source, as web2.log has to web2.log.1. */
-bool candidate_belongs_to_other(const struct source *s,
-    const struct candidate *c);
-/* Record that `name` is that of a rotated file, and return its shape. */
-uint64_t source_learn_shape(struct source *s, const char *name);
+/* Keep the open file `c` for the next scan. Return false if out of memory. */
+bool source_hold(struct source *s, struct content *c);
 /* Add the files whose names have the shape of the rotated files. */
 void scan_add_shaped(struct scan *scan);
 /* Add the new files of any name. */
@@ -92,6 +112,41 @@ void scan_add_young(struct scan *scan);
 bool source_has_same_file(const struct source *s);
 /* Return whether no directory has changed since shortly before the scan. */
 bool scan_is_current(const struct scan *scan);
+/* Return whether a directory has changed, and the result can wait for a later scan. */
+bool scan_must_retry(const struct scan *scan);
+
+/* score.c */
+
+/* Return 0 if `c` does not hold the generation, and otherwise a score. A higher one is better. */
+int scan_score(const struct scan *scan, const struct generation *g,
+    const struct candidate *c);
+/* Return whether another generation has a better claim to `c` than `g`, whose known bytes
+ * may be only a header. It has if it is the later user of the inode, or if it matches more
+ * of `c`. */
+bool scan_has_better_claim(const struct scan *scan, const struct generation *g,
+    const struct candidate *c);
+bool candidate_has_seen_bytes(const struct source *s,
+    const struct generation *g, const struct candidate *c);
+
+/* duplicate.c */
+
+/* Return whether `c` is a copy of the live file, which was not truncated. */
+bool candidate_is_copy_of_live(const struct scan *scan,
+    const struct candidate *c);
+/* Return whether `c` is being made by compressing a file that still exists. */
+bool scan_has_original(const struct scan *scan, const struct candidate *c);
+/* Return whether `c` holds a known generation, or the scan has failed to decide that. If `c`
+ * has more of the generation than its present file, it replaces that file. */
+bool scan_match_known(struct scan *scan, struct candidate *c);
+/* Return whether a file in an unsupported format probably holds a generation that was read
+ * before it was compressed. Each generation explains one file. */
+bool scan_explains_unsupported(const struct scan *scan,
+    const struct candidate *c);
+
+/* sequence.c */
+
+/* Return the index for a new generation in `c`, after the started and the older ones. */
+size_t source_find_place(const struct source *s, const struct candidate *c);
 
 /* generation.c */
 
@@ -135,8 +190,6 @@ void scan_include_successors(struct scan *scan);
  * examine only the source's duties. Return whether a file that may be such a
  * generation was left out. */
 bool scan_discover_rotated(struct scan *scan);
-/* Return whether `c` may hold a generation that was dropped from the position. */
-bool candidate_is_forgotten(const struct source *s, const struct candidate *c);
 /* Warn about late writes to rotated files that are too old to be recorded. */
 void scan_check_forgotten(struct scan *scan);
 /* Count an event about the source's path. */
@@ -179,9 +232,148 @@ const struct source *group_next_claimant(const struct source *s,
  * compressor has deleted the original. */
 bool group_knows_copy(const struct source *s, struct content *copy);
 
-/* source.c */
+/* scan.c and source.c */
 
+/* Bring the list of generations up to date, and set s->settled if that is complete. */
+void source_scan(struct source *s);
 /* Note that lines may be lost. Return whether the caller must warn about it. */
 bool source_note_loss(struct source *s);
+/* Warn about the losses that were noticed before the position was known. */
+void source_report_early_losses(struct source *s);
+
+/* The functions below name simple facts, in the terms of recognition.h. */
+
+static inline bool
+file_is_live(const struct source *s, const struct file_info *info)
+{
+	return (file_info_is(info, s->live.inode, s->live.birth));
+}
+
+static inline bool
+file_is_recent(const struct source *s, const struct file_info *info)
+{
+	return (info->mtime >= s->horizon.modified);
+}
+
+static inline bool
+file_is_young(const struct source *s, const struct file_info *info)
+{
+	return (info->birth > s->horizon.created);
+}
+
+static inline bool
+file_may_be_young(const struct source *s, const struct file_info *info)
+{
+	return (info->birth == 0 || file_is_young(s, info));
+}
+
+static inline bool
+file_was_written_after_birth(const struct file_info *info)
+{
+	return (info->birth != 0 && info->birth <= info->mtime);
+}
+
+static inline bool
+progress_is_empty(const struct progress *p)
+{
+	return (p->head.len == 0);
+}
+
+static inline bool
+progress_has_stored(const struct progress *p)
+{
+	return (p->offset > progress_start(p));
+}
+
+static inline bool
+progress_has_unread(const struct progress *p)
+{
+	return (progress_left(p) > 0);
+}
+
+/* Return the number of bytes by which the generation can be recognized. */
+static inline int64_t
+progress_known_length(const struct progress *p)
+{
+	return (MAX(p->offset, p->seen.len > 0 ? p->seen.end : p->head.end));
+}
+
+static inline const char *
+generation_name(const struct generation *g)
+{
+	return (path_name(g->file->path));
+}
+
+static inline bool
+generation_has_path(const struct generation *g)
+{
+	return (g->file != NULL && g->named);
+}
+
+static inline bool
+generation_is_plain(const struct generation *g)
+{
+	return (g->file != NULL && !content_is_compressed(g->file));
+}
+
+/* Return whether the file of `g` is still in some directory, perhaps an unknown one. */
+static inline bool
+generation_is_linked(const struct generation *g)
+{
+	return (g->file != NULL && g->file->info.nlinks > 0);
+}
+
+/* Return whether `g` is in an open file that has been deleted. */
+static inline bool
+generation_is_deleted(const struct generation *g)
+{
+	return (g->file != NULL && g->file->info.nlinks == 0);
+}
+
+static inline const char *
+candidate_name(const struct candidate *c)
+{
+	return (path_name(c->file->path));
+}
+
+static inline bool
+candidate_is_spare(const struct candidate *c)
+{
+	return (!c->live && !c->taken);
+}
+
+/* Return whether the known shape, --rotated or its past shows that `c` is a version. */
+static inline bool
+candidate_is_vouched_for(const struct candidate *c)
+{
+	return (c->shaped || c->trusted || c->held);
+}
+
+static inline bool
+candidate_has_inode_of(const struct candidate *c, const struct generation *g)
+{
+	return (file_info_is(&c->file->info, g->p.inode, g->p.birth));
+}
+
+/* Return N if `name` is the source's name with the suffix .N, and -1 otherwise. */
+static inline long
+source_counter(const struct source *s, const char *name)
+{
+	return (names_counter(name, path_name(s->path)));
+}
+
+static inline bool
+source_has_first_line(const struct source *s, const struct progress *p,
+    struct content *c)
+{
+	return (mark_matches(&p->head, c, source_key(s, p)));
+}
+
+/* Return whether a file is at the path, and cannot be opened. */
+static inline bool
+source_is_unreadable(const struct source *s)
+{
+	return (s->error != 0 && s->error != ENOENT);
+}
 
 #endif

@@ -3,4 +3,4 @@
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator
 # expect: histories races
-s/} else if (has_original(scan, c)) {/} else if (false) {/
+s/} else if (scan_has_original(scan, c)) {/} else if (false) {/

@@ -3,4 +3,4 @@
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator
 # expect: histories races
-s/} else if (is_known(scan, c)) {/} else if (false) {/
+s/} else if (scan_match_known(scan, c)) {/} else if (false) {/

@@ -3,4 +3,4 @@
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a run that finishes an absent archive does not store the next one at that name
 # expect: has_once 4
-s/ || needs_no_new_file)/)/
+s/needs_no_new_file ||/false ||/

@@ -3,4 +3,4 @@
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator
 # expect: histories races
-s/^\t    has_lost_track(scan, &change)) {/\t    false) {/
+s/if (needs_proof && has_lost_track(scan, &change)) {/if (false) {/

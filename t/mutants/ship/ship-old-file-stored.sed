@@ -3,4 +3,4 @@
 # test: t/unit/add/histories.c
 # case: a shipper that runs after every rotation raises no alarm
 # expect: histories nights
-s/info->mtime < s->horizon.modified || is_other_archive/is_other_archive/
+/^is_new(/,/^}/s/ || !file_is_recent(s, info)//
