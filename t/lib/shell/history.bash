@@ -47,7 +47,7 @@ count_imported() {
 # It stalls a few hundred entries later. $log_name replaces the name of the log, $key encrypts
 # it, and $descriptors limits the open files.
 start_import() {
-	local goal
+	local goal left
 	goal=$(($(count_imported) + $1))
 	[ -z "${gate-}" ] || exec {gate}>&-
 	rm -f gate
@@ -55,8 +55,9 @@ start_import() {
 	exec {gate}<>gate
 	start add behind_gate bk-ship --plain --window 50 ${key:+--seal "$key"} "${@:2}" \
 	    "${log_name-log}" "$file"
-	until (($(count_imported) >= goal)); do
-		timeout 120 head -c $((3 * 4096)) <&"$gate" >/dev/null || return
+	while left=$((goal - $(count_imported))) && ((left > 0)); do
+		# A request has at most 50 entries.
+		timeout 120 head -c $(((left / 50 + 2) * 4096)) <&"$gate" >/dev/null || return
 	done
 }
 

@@ -176,19 +176,24 @@ count_ledgers() {
 	has 2
 }
 
+# has_position LOG FILE: the position in the log's last ledger has the inode of the file.
+has_position() {
+	bk-ledger show "$(bk-ledger list -o '%l\n' "$1" | tail -n 1)" |
+	    grep -q "bk.file.* $(stat -c %i "$2") "
+}
+
 @test "-F records a rotation that brings no line, so a restart after a kill is silent" {
 	echo 1 >logs/x.log
 	follow_dormant 'logs/*.log' logs/x.log
 	echo 2 >logs/busy.log
 	wait_until 60 has 2
 	for name in x busy; do
-		n=$(count_ledgers "a.$name.log")
 		: >empty
 		suspend_process add
 		mv "logs/$name.log"{,.1}
 		mv empty "logs/$name.log"
 		kill -CONT "${pid[add]}"
-		wait_until 60 has_more_ledgers "a.$name.log" "$n"
+		wait_until 60 has_position "a.$name.log" "logs/$name.log"
 	done
 	stop add KILL
 	rm logs/*.1

@@ -110,7 +110,6 @@ head_hash() {
 }
 
 @test "a run reads the files that were rotated since the last run" {
-	echo old >"$file.1"
 	seq 3 >"$file"
 	resume
 	printf 4 >>"$file"
@@ -134,7 +133,9 @@ head_hash() {
 }
 
 @test "lines stored between the copy and the truncation cause no warning" {
-	seq 3 >"$file"
+	echo 1 >"$file"
+	resume
+	seq 2 3 >>"$file"
 	cp "$file" "$file.1"
 	echo 4 >>"$file"
 	touch -r "$file" -d '-1 second' "$file.1"

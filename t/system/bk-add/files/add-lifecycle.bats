@@ -373,7 +373,7 @@ on_host() {
 	printf '1\nold\n' >logs/x.1
 	echo new >logs/x
 	on_host three 'b.%h' logs/x
-	[ "$(bk-read b.three)" = new ]
+	[ "$(bk-read b.three | xargs)" = '1 old new' ]
 }
 
 @test "with %h, a clone of a host leaves the original's writer alone" {

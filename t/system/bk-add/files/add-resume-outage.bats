@@ -63,5 +63,5 @@ setup() {
 	echo 1005 >>app.log
 	run -0 bk-ship --plain -E 1 log app.log
 	[ -z "$output" ]
-	prints 1005 bk-read "$(bk-ledger list -o '%l\n' log | tail -n 1)"
+	bk-read "$(bk-ledger list -o '%l\n' log | tail -n 1)" | cmp - app.log
 }

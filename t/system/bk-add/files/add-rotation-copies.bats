@@ -43,6 +43,7 @@ load ../../../lib/shell/rotation
 
 @test "an old compressed copy is not taken for a file that lost its end" {
 	seq 50 >"$file"
+	resume
 	gzip <"$file" >"$file.1.gz"
 	touch -r "$file" "$file.1.gz"
 	start w bk-ship --plain -F log "$file"

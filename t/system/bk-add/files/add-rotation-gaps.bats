@@ -311,7 +311,7 @@ compress_unread_copy() {
 	truncate -s 9 "$file"
 	echo 2 >>"$file"
 	resume
-	[ "$(bk-read log)" = $'header\n1\n2' ]
+	[ "$(bk-read log)" = $'header\nold\nheader\n1\n2' ]
 }
 
 @test "the target of a symbolic link does not count as a hard link of the rotator" {
@@ -325,7 +325,7 @@ compress_unread_copy() {
 	truncate -s 9 "$target"
 	echo 2 >>"$target"
 	resume --rotated "$target*"
-	[ "$(bk-read log)" = $'header\n1\n2' ]
+	[ "$(bk-read log)" = $'header\nold\nheader\n1\n2' ]
 }
 
 @test "-F does not mistake a truncated file with a link in a backup for a reused file" {

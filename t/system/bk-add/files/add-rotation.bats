@@ -29,7 +29,8 @@ has_sorted() {
 	file=logs/web1.log
 	printf 'header\n' | tee "$file" logs/web2.log >logs/web1-9.log
 	tick
-	resume
+	run -0 bk-ship --plain log "$file"
+	[[ $output = *'leaving out 1 older file that may belong to another program'* ]]
 	for name in web2.log web2-1.log web1-error.log web1-9.log; do
 		printf 'header\nother\n' >>"logs/$name"
 	done
