@@ -45,7 +45,9 @@ put_command(struct bk_buf *out, const struct options *o)
 			return (0);
 	failed = bk_buf_printf(out, "%s%c", bk_log_program(), end);
 	for (char **word = o->argv + 1; *word != NULL; word++) {
-		bool is_name = *word == o->name_format;
+		/* The name is a whole word, or the end of "--log=NAME". */
+		bool is_name =
+		    strchr(*word, '\0') == strchr(o->name_format, '\0');
 
 		failed |= bk_buf_printf(out, "%s%s%s%c", *word,
 		    is_name ? host : "", is_name ? file : "", end);
