@@ -27,7 +27,7 @@ def all_tests(build: str) -> list[Test]:
     """Return the tests, the shortest first, so that a brief search reaches them all."""
     return [
         *(Test(f"hub/{name}", seed_after(f"{build}/t/hub_{name}"), is_linked=True)
-          for name in ("jobs", "promise", "regions", "requests", "steering")),
+          for name in ("jobs", "mixed", "promise", "regions", "requests", "steering")),
         Test("clock", seed_after(f"{build}/t/clock_random"), is_linked=True),
         Test("reader", seed_after(f"{build}/t/read_ahead"), is_linked=True),
         Test("simulator", lambda seed: [f"{build}/t/cluster", str(seed), str(seed + 49)],
@@ -43,6 +43,9 @@ def all_tests(build: str) -> list[Test]:
              is_linked=True),
         Test("order",
              lambda seed: [f"{build}/t/cluster", "order", str(seed), str(seed + 49)],
+             is_linked=True),
+        Test("mixed",
+             lambda seed: [f"{build}/t/cluster", "mixed", str(seed), str(seed + 49)],
              is_linked=True),
         Test("disks",
              lambda seed: [f"{build}/t/cluster", "disks", str(seed), str(seed + 49)],

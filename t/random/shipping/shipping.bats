@@ -59,7 +59,7 @@ ship() {
 	ship svlogd 1
 }
 
-# Each seed below fails with release 0.6.0 or has exposed a later fault.
+# Each seed below has exposed a fault.
 @test "the README's command repeats no line when archives match its pattern" {
 	ship readme 20 114 73 12
 }

@@ -194,7 +194,7 @@ follow() {
 	# t/install/systemd/server*.bats run the displays of THREE MACHINES, the one
 	# that empties ZooKeeper, and the one about snapshots.
 	has_displays bk-operate.7 55
-	# upgrade-server.bats runs the display about 0.6.0.
+	# t/upgrade/upgrade-server.bats runs the display about release 0.6.0.
 	has_displays bk-upgrade.7 2
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
