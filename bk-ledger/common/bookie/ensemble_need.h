@@ -29,7 +29,6 @@ extern struct quorum_settings ensemble_settings;
 	ENSEMBLE_OPT("ensemble", ensemble), \
 	ENSEMBLE_OPT("write-quorum", write), \
 	ENSEMBLE_OPT("ack-quorum", ack)
-#define ENSEMBLE_SETTINGS(unused) ENSEMBLE_OPTS
 /* clang-format on */
 
 #define LONGEST_LOGS 3
