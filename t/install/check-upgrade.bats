@@ -238,7 +238,7 @@ refuses_each_line() {
 	link /lib/systemd/system/bk-receive.socket $two
 	refuses $one $two
 	[[ $output = *'LOG=app in /etc/bk/add-app.env, and enable bk-ship@app after the upgrade'* ]]
-	[[ $output = *'LOG=received '*' enable bk-listen.socket after the upgrade'* ]]
+	[[ $output = *'LOG=received, '*' enable bk-listen.socket after the upgrade'* ]]
 
 	link /dev/null $units/bk-receive.socket
 	put $units/bk-add@.service 'ExecStart=/usr/bin/bk-ship -F %i file'

@@ -106,8 +106,8 @@ builds_with() {
 	zgrep -x 'packaged terms' root/usr/local/share/doc/bk/NOTICES.gz
 }
 
-@test "the manual says when to rebuild libbk, and how to upgrade from each version" {
+@test "the manual says when to rebuild libbk, and how to upgrade to this version" {
 	grep 'security update .* rebuilt' "$top/man/libbk.3"
-	sed -n '2,$s/^bk (\(.*\)).*/\1/p' "$top/.debian/changelog" | grep . >earlier
-	sed -n 's/^\.Ss From \([0-9]\)/\1/p' "$top/man/bk-upgrade.7" | diff earlier -
+	sed -n '1s/^bk (\(.*\)).*/\1/p' "$top/.debian/changelog" | grep . >newest
+	sed -n 's/^\.Nd upgrade to release //p' "$top/man/bk-upgrade.7" | diff newest -
 }

@@ -43,7 +43,6 @@ follows_tour() {
 	boot "${servers[@]}" web1
 	follow 'Creating three servers'
 	follows_tour 'Creating the cluster' 2
-	follows_tour 'Giving old data more copies' 1
 	await_health
 	follow 'Admitting a client machine'
 	follow 'Admitting a client machine'

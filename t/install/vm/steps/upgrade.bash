@@ -1,4 +1,5 @@
 # An upgrade from the newest release under load restarts what ran, and loses nothing.
+# A refused upgrade restarts nothing.
 # shellcheck shell=bash
 begin_without_packages
 install_packages old
@@ -24,7 +25,12 @@ ships() {
 }
 within 120 ships
 before=$(systemctl show -P MainPID "${units[@]}" | grep .)
+echo OPTIONS=--history >/etc/bk/add-app.env
+exits 1 install_packages new
+[ "$(systemctl show -P MainPID "${units[@]}" | grep .)" = "$before" ]
+rm /etc/bk/add-app.env
 install_packages new
+[ -z "$(find /lib/systemd /var/lib/systemd -name 'bk-add@*' -o -name 'bk-receive*')" ]
 within 120 runs "${units[@]}"
 for pid in $before; do
 	[ ! -e "/proc/$pid" ]
