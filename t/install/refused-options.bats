@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Compares the table of lib/check-upgrade with the programs. Each option of the newest
 # release, and each of its abbreviations, must be reported if and only if it is now refused.
+# limit: 200 s
 # bats file_tags=release
 # suite: ops
 

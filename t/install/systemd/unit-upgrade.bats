@@ -22,10 +22,11 @@ declare -gA file_of=([app.one]=app.log [single]=single.log [dir.one.a.log]=dir/a
 files='app.log single.log dir/a.log empty/a.log'
 shippers='bk-ship@app bk-ship-dir@dir bk-ship-dir@de bk-ship-dir@empty bk-journal'
 
-# write DAY: appends a stack trace and two undated lines to each file, and writes to the journal.
+# write DAY: appends a stack trace and an undated line to each file, and writes to the journal.
 write() {
 	root "cd /var/log
-	    printf '%s\n' '2025-03-0$1 10:00:00 failed' '  at frame' 'undated $1' | tee -a $files
+	    printf '%s\n' '2025-03-0$1 10:00:00 failed' '  at frame' '2025-03-0$1 11:00:00 ok' \
+		'undated $1' | tee -a $files >/dev/null
 	    printf '%s\n' '0$1.03.2025 10:00:00 failed' 'continued $1' >>de/a.txt
 	    logger day $1"
 }
@@ -57,7 +58,7 @@ entries() {
 }
 
 @test "make install refuses the removed units, and their replacements continue every log" {
-	local log unit
+	local log
 	machines create one
 	root 'cat >/etc/bk/ship-dir-de.env' <<-'END'
 		FILES=/var/log/de/*.txt
@@ -108,7 +109,8 @@ entries() {
 	has_stored 5
 
 	for log in app.one single dir.one.a.log empty.one.a.log; do
-		[ "$(entries $log 4)" = $'[2025-03-04 10:00:00 failed\n  at frame][undated 4]' ]
+		[ "$(entries $log 4)" = \
+		    $'[2025-03-04 10:00:00 failed\n  at frame][2025-03-04 11:00:00 ok][undated 4]' ]
 	done
 	[ "$(entries de.a.txt 4)" = $'[04.03.2025 10:00:00 failed\ncontinued 4]' ]
 	root 'printf "POST / HTTP/1.0\r\nContent-Length: 5\r\n\r\nafter" >/dev/tcp/127.0.0.1/8514'
@@ -117,8 +119,9 @@ entries() {
 	    systemctl restart bk-listen
 	    echo after >/dev/tcp/127.0.0.1/5141'
 	soon_prints $'before\nafter' 'bk-read received'
-	for unit in bk-ship@app bk-ship-dir@dir bk-journal bk-listen; do
-		prints "${unit%%[-@][ad]*}" "cat /proc/\$(systemctl show -P MainPID $unit)/comm"
-	done
+	prints 'bk-ship bk-ship bk-journal bk-listen' \
+	    'for unit in bk-ship@app bk-ship-dir@dir bk-journal bk-listen; do
+		cat /proc/$(systemctl show -P MainPID $unit)/comm
+	    done | xargs'
 	root 'bk-ledger status'
 }

@@ -139,11 +139,10 @@ fails_to_start() {
 # exec_shipper UNIT HOST: execs the command of the unit, or of its instance "app", as
 # an unprivileged user of the unit's groups on a machine with this host name.
 exec_shipper() {
-	local command groups log
+	local command groups
 	command=$(sed -n 's,^ExecStart=[^ ]*/,,p' "$1.service" | sed 's/%i/app/g; s/%%/%/g')
 	groups=$(sed -n 's/^SupplementaryGroups=\(.*\) bk-users$/\1/p' "$1.service")
-	log=$(sed -n 's/^Environment=.* LOG=//p' "$1.service" | sed 's/%i/app/; s/%%/%/')
-	FILE=$dir/$2.txt LOG=$log with_journal unshare --uts sh -ec "hostname $2
+	FILE=$dir/$2.txt with_journal unshare --uts sh -ec "hostname $2
 	    exec setpriv --reuid=nobody --regid=nogroup --groups=$groups $command"
 }
 
