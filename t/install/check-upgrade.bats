@@ -2,7 +2,7 @@
 # Runs lib/check-upgrade on a temporary root directory.
 # bats file_tags=quick
 
-# shellcheck disable=SC2016,SC2154 # text for other shells; variables of common.bash
+# shellcheck disable=SC1003,SC2016,SC2154 # text for other shells; variables of common.bash
 load ../lib/shell/common
 
 units=/etc/systemd/system

@@ -60,7 +60,7 @@ reported() {
 		for option in $options; do
 			echo "OPTIONS=--$option" >"root/etc/bk/$settings"
 			if "$program" --complete | cut -f 1 | grep -qx -- "--$option"; then
-				[ -z "$(reported)" ] || fail "$program has --$option"
+				prints_nothing reported || fail "$program has --$option"
 			else
 				[ "$(reported)" = 1 ] || fail "$program lacks --$option"
 			fi

@@ -22,11 +22,10 @@ declare -gA file_of=([app.one]=app.log [single]=single.log [dir.one.a.log]=dir/a
 files='app.log single.log dir/a.log empty/a.log'
 shippers='bk-ship@app bk-ship-dir@dir bk-ship-dir@de bk-ship-dir@empty bk-journal'
 
-# write DAY: appends a stack trace and an undated line to each file, and writes to the journal.
+# write DAY: appends a record of two lines to each file, and writes to the journal.
 write() {
 	root "cd /var/log
-	    printf '%s\n' '2025-03-0$1 10:00:00 failed' '  at frame' '2025-03-0$1 11:00:00 ok' \
-		'undated $1' | tee -a $files >/dev/null
+	    printf '%s\n' '2025-03-0$1 10:00:00 failed' '  at frame' | tee -a $files >/dev/null
 	    printf '%s\n' '0$1.03.2025 10:00:00 failed' 'continued $1' >>de/a.txt
 	    logger day $1"
 }
@@ -109,10 +108,12 @@ entries() {
 	has_stored 5
 
 	for log in app.one single dir.one.a.log empty.one.a.log; do
-		[ "$(entries $log 4)" = \
-		    $'[2025-03-04 10:00:00 failed\n  at frame][2025-03-04 11:00:00 ok][undated 4]' ]
+		[ "$(entries $log 4)" = $'[2025-03-04 10:00:00 failed\n  at frame]' ]
 	done
 	[ "$(entries de.a.txt 4)" = $'[04.03.2025 10:00:00 failed\ncontinued 4]' ]
+	# An empty MULTILINE is not --multiline, which would join all undated lines.
+	root 'seq -f "request %g" 200 >>/var/log/empty/a.log'
+	soon_prints '[request 200]' 'bk-read -n 1 -o "[%s]" empty.one.a.log'
 	root 'printf "POST / HTTP/1.0\r\nContent-Length: 5\r\n\r\nafter" >/dev/tcp/127.0.0.1/8514'
 	soon_prints $'127.0.0.1 before\n127.0.0.1 after' 'bk-read received.one'
 	root 'echo LOG=received >/etc/bk/listen.env
