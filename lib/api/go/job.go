@@ -24,25 +24,17 @@ type Job struct {
 }
 
 func newJob(w *Worker, c *C.struct_bk_job) *Job {
-	j := &Job{
+	return &Job{
 		Message:   newMessage(C.GoBytes(c.data, C.int(c.size)), c.id, c.time_ms, c.details),
 		worker:    w,
 		receipt:   c.receipt,
 		timeLimit: time.Duration(c.time_limit_ms) * time.Millisecond,
+		key:       C.GoString(c.details.job_key),
 	}
-	// The headers follow the struct, so their address shows whether libbk has this member.
-	if uintptr(unsafe.Pointer(c.details.headers)) > uintptr(unsafe.Pointer(&c.details.job_key)) {
-		j.key = C.GoString(c.details.job_key)
-	}
-	return j
 }
 
-// Key identifies the job, even after it is requeued or has become a dead letter. It panics
-// with libbk 0.5.0 or older, because an empty key would make all jobs look like repeats.
+// Key identifies the job, even after it is requeued or has become a dead letter.
 func (j *Job) Key() string {
-	if j.key == "" && j.worker != nil {
-		panic("bk: the key of a job needs a libbk newer than 0.5.0")
-	}
 	return j.key
 }
 

@@ -74,8 +74,7 @@ func newMessage(data []byte, id C.uint64_t, ms C.int64_t, details *C.struct_bk_d
 		Tries:  int(details.tries),
 	}
 	m.FirstID = m.ID
-	// The struct of libbk 0.4.0 lacks this member, and its headers begin in that place.
-	if unsafe.Pointer(details.headers) != unsafe.Pointer(&details.first_id) && details.first_id != 0 {
+	if details.first_id != 0 {
 		m.FirstID = uint64(details.first_id)
 	}
 	for _, h := range unsafe.Slice(details.headers, details.header_count) {

@@ -73,13 +73,11 @@ class BaseJob(Generic[A]):
         """Identifies the job, even after it is requeued or has become a dead letter."""
         if "key" in self.__dict__:
             return cast(str, self.__dict__["key"])
-        if self._key is None:
-            raise InvalidError("the key of a job needs a libbk newer than 0.5.0")
         return self._key.decode()
 
     @key.setter
     def key(self, value: str) -> None:
-        """Programs that predate this property may keep their own value under its name."""
+        """A program may keep their own value under its name."""
         self.__dict__["key"] = value
 
     @property

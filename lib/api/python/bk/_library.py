@@ -57,6 +57,8 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "publish_message": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
     "publish_message_start": (c_int, c_void_p, c_char_p, c_void_p, c_void_p),
     "publish_outcome": (c_int, c_void_p, c_void_p, c_void_p),
+    "publish_unique": (c_int, c_void_p, c_char_p, c_char_p, c_void_p, c_void_p),
+    "publish_unique_start": (c_int, c_void_p, c_char_p, c_char_p, c_void_p, c_void_p),
     "read_ledger": (c_int, c_void_p, c_int64, c_int64, c_uint, c_char_p, c_void_p),
     "read_log": (c_int, c_void_p, c_char_p, c_void_p, c_uint, c_char_p, c_void_p),
     "read_many": (c_int, c_void_p, c_int, c_size_t, c_void_p),
@@ -82,16 +84,21 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "write_log": (c_int, c_void_p, c_char_p, c_uint, c_char_p, c_void_p),
     "write_topic": (c_int, c_void_p, c_char_p, c_char_p, c_void_p),
 }
-# The functions that the libbk of release 0.6.0 lacks. The rest works without them.
-UNIQUE_PROTOTYPES: dict[str, tuple[Any, ...]] = {
-    "publish_unique": (c_int, c_void_p, c_char_p, c_char_p, c_void_p, c_void_p),
-    "publish_unique_start": (c_int, c_void_p, c_char_p, c_char_p, c_void_p, c_void_p),
-}
+OLDEST_LIBBK = (0, 7)  # The major and minor number of the oldest usable release.
+
+
+def load() -> Functions:
+    library = ctypes.CDLL("libbk.so.1")
+    library.bk_version.restype = c_char_p
+    version = library.bk_version().decode()
+    if tuple(map(int, version.split(".")[:2])) < OLDEST_LIBBK:
+        raise OSError(f"it has the release {version}; upgrade it")
+    return cast(Functions, library)
+
 
 try:
-    libbk = cast(Functions, ctypes.CDLL("libbk.so.1"))
-    has_unique = hasattr(libbk, "bk_publish_unique")
-    for name, types in (PROTOTYPES | (UNIQUE_PROTOTYPES if has_unique else {})).items():
+    libbk = load()
+    for name, types in PROTOTYPES.items():
         function = getattr(libbk, "bk_" + name)
         function.restype, function.argtypes = types[0], types[1:]
     # These never wait for a server, so they keep the GIL, and no other thread can free
@@ -125,8 +132,6 @@ def encode(text: str) -> bytes:
 def encode_unique(unique: str) -> bytes:
     if not isinstance(unique, str):
         raise TypeError(f"a unique id must be a str, not {unique!r}")
-    if not has_unique:
-        raise InvalidError("unique ids need libbk 0.7.0 or later")
     return encode(unique)
 
 

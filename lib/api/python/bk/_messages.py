@@ -49,14 +49,7 @@ class CMessage(Structure):
 
 class CDetails(Structure):
     _fields_ = (("topic", c_char_p), ("region", c_char_p), ("headers", POINTER(CHeader)),
-                ("header_count", c_size_t), ("tries", c_uint64), ("first_id", c_uint64))
-
-
-class CKeyedDetails(Structure):
-    """The same struct, with the member that libbk 0.5.0 lacks."""
-
-    _fields_ = (("names", 2 * c_void_p), ("headers", c_size_t),
-                ("header_count", c_size_t), ("numbers", 2 * c_uint64),
+                ("header_count", c_size_t), ("tries", c_uint64), ("first_id", c_uint64),
                 ("job_key", c_char_p))
 
 
@@ -109,11 +102,6 @@ def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:
     if not (fields := read_details(source) if handle else None):
         return NO_DETAILS, 0
     topic, region, tries, count, first_id = fields
-    # The struct of libbk 0.4.0 lacks this member, and its headers begin in that place.
-    if first_id:
-        start = c_void_p.from_address(address + CDetails.headers.offset)
-        if handle and start.value == address + CDetails.first_id.offset:
-            first_id = 0
     if not count:
         return (topic, region, tries, ()), first_id
     headers = source.headers[:count] if handle else ()
@@ -121,12 +109,11 @@ def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:
     return (topic, region, tries, tuple(pairs)), first_id
 
 
-def copy_job_key(handle: c_void_p, address: int) -> bytes | None:
-    """Copy the key from the details of a job, unless libbk is too old to have it."""
-    source, end = CKeyedDetails.from_address(address), address + sizeof(CKeyedDetails)
-    # The headers follow the struct, so their address shows how long it is.
-    # Another thread may close the worker and free it, so check the handle each time.
-    return source.job_key if handle and source.headers >= end and handle else None
+def copy_job_key(handle: c_void_p, address: int) -> bytes:
+    """Copy the key from the details of a job. After a close, it is empty."""
+    source = CDetails.from_address(address)
+    key: bytes = source.job_key if handle else b""
+    return key
 
 
 def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
