@@ -311,7 +311,7 @@ run_until() {
 }
 
 @test "hub-sub(1) examples: a command, -j, a pipe, --lag and --match work" {
-	has_blocks hub-sub.1 10
+	has_blocks hub-sub.1 9
 	hub-sub -s billing -c 0 orders
 	hub-sub -s index -c 0 docs
 	hub-sub -s copy -c 0 orders
@@ -359,12 +359,11 @@ run_until() {
 	prints_nothing hub-sub -s dead-letter --peek orders.dead
 }
 
-@test "hub-sub(1) examples: jobs are listed, skipped and requeued" {
+@test "hub-sub(1) examples: dead letters are requeued" {
 	hub-sub -s billing -c 0 orders
 	hub-pub -m 1 orders
 	seq 2 5 | hub-pub -H customer=ann orders
-	run_block hub-sub.1 10
-	[ "$(cut -f 1 <<<"$output")" = "$(seq 5)" ]
+	hub-sub -s billing --skip 2,4 orders
 	hub-sub -s billing --drain --dead-letter orders.dead orders -- sh -c 'exit 65'
 	run_queue_example 'Running dead letters again' 1
 	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5' ]
