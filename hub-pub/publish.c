@@ -280,7 +280,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		on_stored(p, (uintptr_t)tag, 1, id);
 		return;
 	}
-	p->sent |= status != BK_EUNREACHABLE;
+	p->sent |= status != BK_EUNREACHABLE && status != BK_EOLDHUB;
 	fail(p, status);
 	count_responses(p, 1);
 }

@@ -40,7 +40,7 @@ report_failure(const struct query *a, const char *topic, enum bk_status status)
 {
 	if (status == BK_EBADREQ) {
 		bk_log(BK_LOG_ERROR,
-		    "%s: the hub does not support --delete; upgrade all hubs",
+		    "%s: the hub does not support --delete; use hub-relay",
 		    topic);
 		return (EX_PROTOCOL);
 	}
@@ -73,8 +73,7 @@ describe_content(struct bk_hub *hub, const char *topic,
 	for (; bk_hub_sub_state_next(&subs, &s); nsubs++)
 		if (last - s.consumed - s.finished > backlog)
 			backlog = last - s.consumed - s.finished;
-	/* A hub that rejects the query is too old to have delayed messages. */
-	if (counted == BK_OK || counted == BK_EBADREQ)
+	if (counted == BK_OK)
 		(void)snprintf(delayed, sizeof(delayed), "%" PRIu64, ndelayed);
 	(void)snprintf(text, size,
 	    "subscriptions: %zu, unacknowledged messages: %" PRIu64

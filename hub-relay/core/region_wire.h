@@ -54,9 +54,7 @@ struct region_msg {
 	 * next FOLLOW request, so that the source can detect that it was
 	 * restored from a backup. */
 	uint64_t term, owner;
-	/* In the response to FOLLOW: the responding hub's level of protocol
-	 * extensions. From level 1 on, that hub accepts patterns in INTEREST
-	 * requests. */
+	/* In the response to FOLLOW: the responding hub's feature level. */
 	uint32_t features;
 	/* In the response to FOLLOW: the restore id of the source region, or 0. */
 	uint64_t restore_id;

@@ -92,8 +92,7 @@ struct region_state *regions_add(struct region_set *rs, struct bk_bytes name);
 struct region_state *regions_by_producer(const struct region_set *rs,
     uint64_t producer);
 /* Return the region that a logged REC_MSG came from, or NULL if it was
- * published locally. This also recognizes records that older versions of the
- * hub wrote. */
+ * published locally. This also recognizes the former format of producer ids. */
 struct region_state *regions_source(const struct region_set *rs,
     const struct record *m);
 /* Record the new instance id that a remote region got when it was restored from

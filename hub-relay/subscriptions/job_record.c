@@ -5,13 +5,13 @@
 
 #define VERSION 1
 #define DATE_MAX (UINT64_C(1) << 60) /* keeps a corrupt date from overflowing */
-/* The bits of the flags from this one upwards hold the wait. Older hubs ignore them. */
+/* The bits of the flags from this one upwards hold the wait. */
 #define WAIT_SHIFT 8
 /* These flags follow the 32 bits of the wait, and exist only without FLAG_RETRY. */
 #define FLAG_CHOSEN (UINT64_C(1) << 40)
 #define FLAG_PLACE (UINT64_C(1) << 41)
-/* Hubs up to 0.4.0 ignore the high halves of the 32-bit fields. Those of `since` and
- * `tries` hold `first_try_ms`, and that of `failed_in` holds these flags. */
+/* The high halves of the 32-bit fields `since` and `tries` hold
+ * `first_try_ms`, and that of `failed_in` holds these flags. */
 #define HIGH_HALF (~(uint64_t)UINT32_MAX)
 #define EXTRA_LAST_TRY (UINT64_C(1) << 32)
 #define EXTRA_POSTPONED (UINT64_C(1) << 33)
@@ -25,8 +25,7 @@ enum {
 	FLAG_ORPHANED = 32,
 	FLAG_RETRY = 64, /* the bits of the wait hold `retry_ms` */
 	FLAG_EXPEDITED = 128,
-	/* A range of skipped ids, whose length is in the bits of the wait. To older hubs,
-	 * this is one finished job. */
+	/* A range of skipped ids, whose length is in the bits of the wait. */
 	FLAGS_SKIPPED = FLAG_DONE | FLAG_HELD,
 };
 

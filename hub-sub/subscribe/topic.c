@@ -147,14 +147,14 @@ reason(const struct session *s, enum bk_status status)
 	case BK_EBADVERSION:
 		if (s->o->prefs.has_per_topic)
 			return (
-			    "a hub does not support --per-topic, or --in-order with --shared; upgrade all hubs");
+			    "the hub does not support --per-topic, or --in-order with --shared; use hub-relay");
 		if (s->o->drain)
 			return (
-			    "the hub does not support --drain; upgrade all hubs");
+			    "the hub does not support --drain; use hub-relay");
 		if (s->o->shared)
-			return ("the hub does not support --shared; upgrade "
-				"all hubs");
-		return ("the hub does not support --since; upgrade all hubs");
+			return (
+			    "the hub does not support --shared; use hub-relay");
+		return ("the hub does not support --since; use hub-relay");
 	case BK_EINVAL:
 		return ("the hub does not support the subscription's message "
 			"filter");

@@ -114,6 +114,9 @@ static const struct entry table[BK_NSTATUS] = {
     [BK_ERESTORED] = {"ERESTORED",
 	"the cluster was restored from a backup or replaced", NULL,
 	EX_TEMPFAIL},
+    [BK_EOLDHUB] = {"EOLDHUB",
+	"the hub's release is older than 0.7.0 (stop all hubs, then upgrade them)",
+	"the hub's release is older than 0.7.0", EX_PROTOCOL},
 };
 
 static const struct entry *

@@ -72,7 +72,7 @@ outcome_of(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_EACCESS ||
 		    status == BK_ETOOBIG || status == BK_EBADREQ ||
-		    status == BK_EMOVED ?
+		    status == BK_EMOVED || status == BK_EOLDHUB ?
 		BK_NOT_STORED :
 		BK_UNKNOWN);
 }

@@ -13,9 +13,9 @@
 
 #define PENDING_MAX 1024
 #define NO_PER_TOPIC \
-	"a hub does not support the setting per-topic; upgrade all hubs"
+	"the hub does not support the setting per-topic; use hub-relay"
 #define NO_START \
-	"the hub does not support the setting seek or since; upgrade all hubs"
+	"the hub does not support the setting seek or since; use hub-relay"
 
 struct operation {
 	struct bk_hubs *hubs;
@@ -211,7 +211,7 @@ bk_api_consumer_start(struct bk_api_call *call, struct bk_hubs *hubs,
 	    .request = {.type = BK_HUB_REQ_SUBSCRIBE,
 		.mode = BK_HUB_CREATE,
 		.prefs = start.prefs,
-		.level = start.prefs.has_per_topic ? BK_HUB_LEVEL_4 : 0,
+		.needs_features = start.prefs.has_per_topic,
 		.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET,
 		.seek = start.seek,
 		.seek_to = start.seek_to},
@@ -238,7 +238,7 @@ static int
 measure(struct bk_api_call *call)
 {
 	struct operation o =
-	    lag_query("the hub does not report the lag; upgrade all hubs");
+	    lag_query("the hub does not report the lag; use hub-relay");
 	int result = run_call(call, &o);
 
 	if (result == BK_OK && call->arg != NULL)

@@ -60,6 +60,7 @@ struct bk_hub_events {
 	 *
 	 * - EUNREACHABLE: no hub accepted the message in time.
 	 * - EACCESS: the hubs reject this client or this operation.
+	 * - EOLDHUB: the hub's feature level is too low; nothing was sent.
 	 * - EOUTCOME: the message may or may not be stored.
 	 * - ETOOBIG, EBADREQ: the message is too large or malformed.
 	 */
@@ -170,7 +171,7 @@ struct bk_hub_sub_events {
 	 * - EEXIST: the subscription already exists.
 	 * - EHELD: another connection is using the subscription.
 	 * - EINVAL: the hub does not support the filter.
-	 * - EACCESS, EUNREACHABLE: as for a publish.
+	 * - EACCESS, EOLDHUB, EUNREACHABLE: as for a publish.
 	 */
 	void (*ready)(void *arg, enum bk_status status,
 	    const struct bk_hub_response *response);
@@ -236,7 +237,7 @@ void bk_hub_sub_resume(struct bk_hub_sub *s);
 /*
  * Tell the client how many bytes of delivered messages the application has yet
  * to process. While that backlog is 2 MiB or more, the client makes the hubs
- * stop delivering to all of its subscriptions. Java hubs and older hubs do not
+ * stop delivering to all of its subscriptions. Java hubs do not
  * support this and keep delivering.
  */
 void bk_hub_set_queued(struct bk_hub *h, size_t bytes);
@@ -250,8 +251,8 @@ void bk_hub_consume(struct bk_hub_sub *s, uint64_t id);
 /* Let the subscription's window follow the speed of the consumer and the delay of
  * the link. Call this with each bk_hub_consume(); `n` is the number of messages
  * that it acknowledges. The window in the preferences becomes the minimum, and a
- * crash of the hub can repeat more messages; see bk-queues(7). Java hubs and older
- * hubs keep the window fixed. */
+ * crash of the hub can repeat more messages; see bk-queues(7). Java hubs keep
+ * the window fixed. */
 void bk_hub_adapt_window(struct bk_hub_sub *s, size_t n);
 /* Stop delivery and have the hub store the consumed position. The callback
  * `done` may be NULL; it gets BK_OK or EUNREACHABLE. The caller must still free
@@ -289,7 +290,7 @@ int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /* Send an administrative query to the destination that bk_hub_types[] gives for
  * its type. A query that any hub can serve goes to the hub at `address`, unless
- * that is NULL. cb gets EBADREQ if the hub is too old for the query.
+ * that is NULL. cb gets EBADREQ if a Java hub lacks the query.
  * Return 0, or -1 with errno EMSGSIZE or ENOMEM. */
 int bk_hub_send_query(struct bk_hub *h, const char *address,
     const struct bk_hub_request *request, bk_hub_done_cb *cb, void *arg);

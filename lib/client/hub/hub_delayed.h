@@ -13,7 +13,7 @@
 
 /* The explanation of BK_EBADREQ for a delayed message. */
 #define BK_HUB_NO_DELAYS \
-	"a running hub does not support delayed messages; upgrade or stop it"
+	"the hub does not support delayed messages; use hub-relay"
 
 /* Pass a topic's waiting messages to visit(), in the order of their delay ids, until it
  * returns false. A message is valid only during that call. */

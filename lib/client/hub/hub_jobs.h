@@ -18,7 +18,7 @@ struct bk_hub_jobs_call {
 
 /* Send BK_HUB_REQ_JOBS, _STEER, _REQUEUE or _PAUSE, and wait for the result. The request
  * cannot be withdrawn, so nothing may cancel the wait. BK_ENOENTRY means that the subscription
- * does not exist, and BK_EBADREQ that a hub is too old. */
+ * does not exist, and BK_EBADREQ that the hub is Apache's. */
 enum bk_status bk_hub_jobs_send(struct bk_hub_jobs_call *c,
     enum bk_hub_type type);
 /* List the jobs that are published so far, and call visit() with each page in c->result.

@@ -11,6 +11,8 @@
 
 struct scan {
 	int64_t now;
+	/* Waiting will not fix an authentication failure or an old hub. */
+	bool is_hopeless;
 	bool waits;
 	bool stuck;
 	struct bk_hub_routes expired;
@@ -23,9 +25,8 @@ check_route(struct bk_hub_route *r, void *arg)
 	int64_t timeout = r->hub->timeout;
 	bool is_slow = bk_hub_report_is_recent(r, scan->now);
 
-	/* Waiting will not fix an authentication failure, so give up sooner. */
-	if (r->hub->refused && timeout > STALL_WARNING)
-		timeout = STALL_WARNING;
+	if (scan->is_hopeless)
+		timeout = MIN(timeout, STALL_WARNING);
 	if (!bk_hub_route_has_work(r))
 		return;
 	scan->waits = true;
@@ -99,7 +100,8 @@ report_outage(struct bk_hub *h, bool stuck)
 static void
 tick(struct bk_hub *h, int64_t now)
 {
-	struct scan scan = {.now = now};
+	struct scan scan = {.now = now,
+	    .is_hopeless = h->refused || bk_hub_has_only_old_hubs(h)};
 	struct bk_hub_link *link;
 	struct bk_hub_route *r;
 

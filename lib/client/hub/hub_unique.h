@@ -5,8 +5,7 @@
 #include "client/hub/hub.h"
 
 /* The explanation of EBADREQ for such a message. */
-#define BK_HUB_NO_UNIQUE \
-	"the topic's hub does not support unique ids; upgrade or stop it"
+#define BK_HUB_NO_UNIQUE "the hub does not support unique ids; use hub-relay"
 
 /* Return the key of an id, which is never 0. Any thread may call this. */
 uint64_t bk_hub_unique_key(const char *id);

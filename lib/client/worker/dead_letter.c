@@ -119,7 +119,7 @@ bk_dead_letter_restore_id(const struct bk_hub_message *m)
 		return (stated);
 	if (bk_hub_header_first_id(m->header, 0) == 0)
 		return (m->restore_id);
-	/* Release 0.5.0 requeues a letter with DEAD_RESTORE as an ordinary header. */
+	/* A stored job may have been requeued with DEAD_RESTORE as an ordinary header. */
 	return (bk_hub_header_first_restore_id(m->header, stated));
 }
 
@@ -148,8 +148,7 @@ bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 }
 
 /* Set *topic to the topic to which a consumer last moved a dead letter, or return false.
- * Releases up to 0.2.0 do not update that header when they move a dead letter on, but
- * they put it before DEAD_REASON, where it does not count. */
+ * In a stored letter, that header is out of date if it precedes DEAD_REASON. */
 static bool
 find_stored_in(const struct bk_hub_message *m, struct bk_bytes *topic)
 {

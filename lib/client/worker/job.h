@@ -107,7 +107,7 @@ struct bk_jobs {
 	int64_t suspect_wait;
 	uint64_t serial;  /* The highest serial number of a job. */
 	bool is_due_next; /* New jobs and retries take turns. */
-	struct bk_log_ratelimit failures, old_hubs;
+	struct bk_log_ratelimit failures;
 	/* The jobs in the state BK_JOB_DUE, by their tries. */
 	TAILQ_HEAD(, bk_job_base) ranks[BK_JOB_RANK_MAX + 1];
 };

@@ -97,13 +97,6 @@ bk_job_add(struct bk_jobs *all, struct bk_job_base *j, struct bk_bytes topic,
 	j->all = all;
 	j->topic = topic;
 	j->tries = bk_tries_of(delivery, &all->rule, all->isolates);
-	if (all->rule.retry_for != 0 && delivery->tries > 0 &&
-	    delivery->tried_ms == 0)
-		bk_log_ratelimited(&all->old_hubs, bk_clock_now(),
-		    BK_LOG_WARNING,
-		    "%.*s: the hub does not store when a job was first tried, so retry-for "
-		    "gives jobs up late or never; upgrade all hubs",
-		    (int)topic.len, (const char *)topic.data);
 	j->message.id = m->id;
 	j->message.time_ms = m->time_ms;
 	j->message.restore_id = m->restore_id;

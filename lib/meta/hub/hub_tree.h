@@ -92,18 +92,16 @@ struct bk_hub_info {
 	char host[64];
 	char version[32]; /* The hub's release, or "" if unknown. */
 	int64_t pid;
-	/* True if the hub frees log space on request; see
-	 * bk_hub_request_path(). */
-	bool reclaims;
-	bool unpacks; /* the hub reads version 3 of shard log entries */
-	/* The hub does not report a loss if finished messages are missing between
-	 * unfinished ones. */
-	bool expects_holes;
-	/* The newest version of shard log entries that it reads, or 0 below 4. */
-	int64_t log_version;
 	int64_t level; /* Its feature level (see hedwig.h), or 0 if below 4. */
+	/* Every supported hub has these capabilities, but its peers may check them. */
+	bool reclaims; /* see bk_hub_request_path() */
+	bool unpacks;  /* It reads packed log entries. */
+	bool
+	    expects_holes; /* It reports no loss for missing finished messages. */
 	bool answers_pings; /* see bk_hub_ping_path() */
-	bool knows_lag;     /* Its release supports lagged ledgers. */
+	bool knows_lag;     /* It supports lagged ledgers. */
+	int64_t
+	    log_version; /* the newest version of log entries that it reads */
 	/* The write quorum of its new ledgers when it started, or 0 if unknown. */
 	int64_t copies;
 };
@@ -161,8 +159,7 @@ struct bk_shard {
 	/* The sequence number that the shard's next ledger will get. */
 	uint32_t next;
 	/* True if entries of the shard's log were lost. The shard's node is
-	 * then written in format version 2, so that older hubs reject it
-	 * instead of misreading the log. */
+	 * then written in format version 2. */
 	bool has_loss;
 	/* When a hub last skipped lost entries while replaying the shard's log,
 	 * in ms since the epoch. 0 if that has never happened. */

@@ -100,7 +100,7 @@ size_t bk_hub_bodies_take(struct bk_cursor *c, struct bk_bytes *bodies,
 
 /*
  * Append a frame that delivers the message `first`, and after it `n` messages that
- * have the given bodies and the next ids. The client must have BK_HUB_LEVEL_3 unless
+ * have the given bodies and the next ids. The client must have a feature level unless
  * `n` is 0. The other arguments and the result are those of bk_hub_deliveries_put().
  */
 int bk_hub_run_put(const struct bk_hub_message *first,

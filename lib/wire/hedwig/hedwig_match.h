@@ -40,7 +40,7 @@ enum {
 	 */
 	BK_MATCH_STANDBY = 32,
 	/* Give `prefs.pause_ms` to the subscriber's matching topics, including those
-	 * that its stored patterns will select. This needs BK_HUB_LEVEL_4. */
+	 * that its stored patterns will select. */
 	BK_MATCH_PAUSE = 64,
 	/* With BK_MATCH_LIVE: fail if a worker with this limit per topic would be refused. */
 	BK_MATCH_CHECK_LIMIT = 128,

@@ -1,6 +1,6 @@
 /*
  * hedwig_publish.h - PUBLISH requests with several messages, an extension that
- * hubs support from BK_HUB_LEVEL_1 on.
+ * only hub-relay supports.
  *
  * The first message is encoded as in Hedwig. The further messages, all for the
  * same topic, are called items. An item is a u32 body length, a u32 header
@@ -15,7 +15,7 @@
 /* A hub remembers a producer for this many seconds after its last message. */
 #define BK_HUB_PRODUCER_EXPIRY_S 600
 /* This bit of a producer id asks the hub to remember the producer for longer. As part
- * of the id, it is stored in the log, even by hubs that ignore it. */
+ * of the id, it is stored in the log. */
 #define BK_HUB_PRODUCER_WAITS (UINT64_C(1) << 56)
 /* Each message (item) of a batched PUBLISH starts with its body length and its
  * header length, which take this many bytes together. */

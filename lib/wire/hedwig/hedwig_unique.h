@@ -1,6 +1,5 @@
 /*
- * hedwig_unique.h - PUBLISH requests with a unique id, an extension that hubs support
- * from BK_HUB_LEVEL_4 on.
+ * hedwig_unique.h - PUBLISH requests with a unique id, an extension of hub-relay.
  *
  * Such a request has one message. Its producer is a hash of the id, which all publishers
  * of that id share. Its sequence number has the bit BK_HUB_UNIQUE, and is otherwise

@@ -264,6 +264,8 @@ large_body(uint64_t number)
 static bool
 check_bodies(struct fake_conn *g, const struct bk_hub_request *q)
 {
+	static uint64_t
+	    unnumbered; /* Requests to Apache's hubs have no numbers. */
 	struct bk_hub_message m = q->message;
 	struct bk_bytes rest = q->more;
 
@@ -272,8 +274,9 @@ check_bodies(struct fake_conn *g, const struct bk_hub_request *q)
 	for (uint32_t i = 0; i <= q->nmore; i++, received++) {
 		if (i > 0)
 			bk_hub_item_take(&rest, &m);
-		wrong_bodies +=
-		    !bk_bytes_equal(m.body, large_body(q->number + i));
+		wrong_bodies += !bk_bytes_equal(m.body,
+		    large_body(g->hub->java && g != stalled ? ++unnumbered :
+							      q->number + i));
 	}
 	if (g->hub != &hubs[1]) {
 		respond(g,
@@ -303,13 +306,12 @@ is_received_twice(const void *arg)
 
 /* Leave batches in the queue of a connection while another hub confirms them. */
 static void
-test_large_batches(const char *name, uint32_t level_of_next_hub)
+test_large_batches(const char *name, bool is_next_java)
 {
 	struct bk_hub_config config = {0};
 
 	tap_case("%s", name);
 	begin(false, &config);
-	features = BK_HUB_LEVEL_1;
 	intercept = check_bodies;
 	received = wrong_bodies = 0;
 	stalled = NULL;
@@ -320,7 +322,8 @@ test_large_batches(const char *name, uint32_t level_of_next_hub)
 			(struct bk_bytes){NULL, 0}, NULL) == -1)
 			err(1, "publish");
 	ok(until(is_stalled, NULL), "the first hub stops reading");
-	features = level_of_next_hub;
+	for (int i = 0; i < HUBS; i++)
+		hubs[i].java = is_next_java;
 	for (int i = 0; i < SHARDS; i++)
 		owners[i] = 2;
 	map_version++;
@@ -330,7 +333,6 @@ test_large_batches(const char *name, uint32_t level_of_next_hub)
 	bk_conn_pause(stalled->conn, false);
 	ok(until(is_received_twice, NULL), "both hubs receive all messages");
 	is_int(wrong_bodies, 0, "no message is changed");
-	features = 0;
 	intercept = NULL;
 	end();
 }
@@ -381,10 +383,9 @@ main(void)
 	test_timeout();
 	test_long_timeout();
 	test_window();
-	test_large_batches("a queued batch outlives its request",
-	    BK_HUB_LEVEL_1);
+	test_large_batches("a queued batch outlives its request", false);
 	test_large_batches(
-	    "a queued batch stays intact when its request is split", 0);
+	    "a queued batch stays intact when its request is split", true);
 	test_java_hubs();
 	return (tap_done());
 }

@@ -141,7 +141,6 @@ test_acknowledgements(void)
 int
 main(void)
 {
-	features = BK_HUB_FEATURES;
 	intercept = serve_consumer;
 	test_acknowledgements();
 	return (tap_done());

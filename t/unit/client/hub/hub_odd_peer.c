@@ -136,7 +136,6 @@ test_odd_responses(void)
 {
 	struct bk_hub_outcome o = {.id = 1, .kind = BK_OUTCOME_DONE};
 
-	features = BK_HUB_FEATURES;
 	intercept = serve_consumer;
 	subscribe("a worker reports its jobs", BK_ROLE_WORKER);
 	is_int(bk_hub_report(sub, &o), 0, "an acknowledgement is accepted");
@@ -208,7 +207,6 @@ test_unsent_outcomes(void)
 	struct bk_buf list = {0};
 	struct bk_cursor c;
 
-	features = BK_HUB_FEATURES;
 	intercept = serve_consumer;
 	subscribe("a worker that subscribes again includes its unsent outcomes",
 	    BK_ROLE_WORKER);

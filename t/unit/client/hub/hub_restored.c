@@ -113,7 +113,6 @@ main(void)
 	    .sub_flags = BK_SUB_EXTENDED};
 	struct bk_hub_request acknowledging = close, reporting = close;
 
-	features = BK_HUB_FEATURES;
 	intercept = serve_query;
 	acknowledging.consumed = 7;
 	reporting.outcomes = text("outcomes");

@@ -303,7 +303,7 @@ test_pause(void)
 	publish(1, 5000, 1);
 	ok(until(has_all, &f) && s.last == 3000 && owner->closes == 0,
 	    "a short pause is buffered without a request to the hub");
-	bulk = 200;
+	bulk = 1000; /* The messages exceed twice the credit. */
 	publish(5001, 20000, 1);
 	ok(until(has_all, &f) && f.wrong == 0 && s.last == 3000,
 	    "a paused subscriber does not block the other");

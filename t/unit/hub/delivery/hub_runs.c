@@ -143,7 +143,7 @@ test_seed(long seed)
 		readers[i] = (struct reader){.name = {(char)('a' + i)},
 		    .topic = i % 2,
 		    .adapts = i % 3 == 0,
-		    .level = i < 2 ? BK_HUB_LEVEL_2 : BK_HUB_LEVEL_3,
+		    .level = i < 2 ? 0 : BK_HUB_FEATURES,
 		    .window = 20 + below(i < 4 ? 200 : 5000)};
 		attach(&w, &readers[i]);
 	}
@@ -165,7 +165,7 @@ test_seed(long seed)
 		ok(r->wrong == 0 && r->received == last[r->topic],
 		    "seed %ld: %s gets every message in order, within its window",
 		    seed, r->name);
-		ok((r->in_runs > 0) == (r->level == BK_HUB_LEVEL_3),
+		ok((r->in_runs > 0) == (r->level == BK_HUB_FEATURES),
 		    "seed %ld: %s gets runs only if it supports them", seed,
 		    r->name);
 		rig_close(r->client);
@@ -176,7 +176,7 @@ test_seed(long seed)
 static void
 test_malformed(void)
 {
-	struct reader r = {.name = "a", .level = BK_HUB_LEVEL_3, .window = 1};
+	struct reader r = {.name = "a", .level = BK_HUB_FEATURES, .window = 1};
 	const struct log_entry *entry;
 	uint64_t last = 0;
 	struct world w;

@@ -290,7 +290,7 @@ test_retry_delays(void)
 	tap_case("a jump of the clock and its reversal change no retry delay");
 	begin(1, true, NULL);
 	worker = rig_connect(&w.hub);
-	worker->attached.level = BK_HUB_LEVEL_2;
+	worker->attached.level = BK_HUB_FEATURES;
 	r.sub_flags = BK_SUB_EXTENDED;
 	r.role = BK_ROLE_WORKER;
 	r.producer = 1;

@@ -184,7 +184,18 @@ call(enum bk_hub_type type, const char *topic)
 	return (receive(owner));
 }
 
-/* Create a topic with a subscription and one message. */
+/* Send the frames with all rights, and expect `n` frames that report no error. */
+static void
+exchange(struct bk_buf *frames, int n)
+{
+	send_frames(owner, frames);
+	*frames = (struct bk_buf){0};
+	while (n-- > 0)
+		if (receive(owner).code != BK_HUB_OK)
+			errx(1, "cannot prepare a topic");
+}
+
+/* Create a topic with a subscription and one unfinished job. */
 static void
 prepare(const char *topic)
 {
@@ -192,15 +203,24 @@ prepare(const char *topic)
 	    .txn_id = REQUEST_TXN,
 	    .topic = bk_text_bytes(topic),
 	    .subscriber = bk_text_bytes("s"),
-	    .sub_flags = BK_SUB_QUIET};
-	struct bk_buf frames = {0};
+	    .sub_flags = BK_SUB_EXTENDED,
+	    .role = BK_ROLE_INDIVIDUAL};
+	const struct bk_hub_outcome failed = {.id = 1,
+	    .kind = BK_OUTCOME_TRIED,
+	    .tries = 1};
+	struct bk_buf frames = {0}, list = {0};
 
 	must(bk_hub_request_encode(&r, &frames));
 	put_request(BK_HUB_REQ_PUBLISH, topic, &frames);
-	send_frames(owner, &frames);
-	for (int i = 0; i < 2; i++)
-		if (receive(owner).code != BK_HUB_OK)
-			errx(1, "cannot create the topic %s", topic);
+	exchange(&frames, 3); /* The delivery is the third frame. */
+	must(bk_hub_outcome_put(&list, &failed));
+	r.type = BK_HUB_REQ_OUTCOMES;
+	r.outcomes = bk_buf_content(&list);
+	must(bk_hub_request_encode(&r, &frames));
+	r.type = BK_HUB_REQ_CLOSE;
+	must(bk_hub_request_encode(&r, &frames));
+	exchange(&frames, 2);
+	bk_buf_fini(&list);
 }
 
 /* Append all that the hub reports about a topic. */

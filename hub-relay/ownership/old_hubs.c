@@ -1,0 +1,51 @@
+/* old_hubs.c - reports the hubs whose feature level is too low, and waits for their end. */
+#include "hub-relay/ownership/old_hubs.h"
+
+#include "base/log/log.h"
+#include "meta/store/node.h"
+
+#include <inttypes.h>
+
+#define POLL_INTERVAL (100 * BK_MS)
+
+void
+old_hub_report(const struct bk_hub_info *h, const char *consequence)
+{
+	bk_log(BK_LOG_ERROR,
+	    "hub %s on %s (pid %" PRId64
+	    ") is older than release " BK_HUB_OLDEST_RELEASE
+	    ", so %s; stop all such hubs, then upgrade them",
+	    h->id, h->host, h->pid, consequence);
+}
+
+static const struct bk_hub_info *
+find_old(const struct bk_hub_list *list)
+{
+	for (size_t i = 0; i < bk_hub_list_count(list); i++)
+		if (hub_is_old(bk_hub_list_at(list, i)))
+			return (bk_hub_list_at(list, i));
+	return (NULL);
+}
+
+enum bk_status
+old_hubs_await_gone(const struct bk_tree *t, int64_t limit)
+{
+	struct bk_env *env = t->meta->env;
+	const struct bk_hub_info *old;
+	struct bk_hub_list *list;
+	enum bk_status status = bk_hub_list_open(t, &list);
+	int64_t deadline = bk_now(env) + limit;
+
+	if (status == BK_OK && (old = find_old(list)) != NULL)
+		old_hub_report(old, "this hub waits until it is gone");
+	while (status == BK_OK && (old = find_old(list)) != NULL) {
+		if (bk_now(env) < deadline) {
+			status = bk_sleep(env, POLL_INTERVAL);
+		} else {
+			old_hub_report(old, "this hub does not start");
+			status = BK_EOLDHUB;
+		}
+	}
+	bk_hub_list_free(list);
+	return (status);
+}
