@@ -219,3 +219,13 @@ has_hundred() {
 	suspend_process h1
 	timeout -s KILL 200 "$go_scenario" crowd "tcp://127.0.0.1:${port[h1]}"
 }
+
+@test "the Python package and the Go module refuse an old libbk when they load" {
+	echo 'const char *bk_version(void) { return "0.6.0"; }' >old.c
+	echo 'BK_1 { global: bk_version; };' >old.map
+	cc -shared -fPIC -Wl,--version-script=old.map -o libbk.so.1 old.c
+	LD_LIBRARY_PATH=$dir run -1 python3 -c 'import bk'
+	[[ ${lines[-1]} = 'ImportError: '*'it has the release 0.6.0; upgrade it' ]]
+	LD_LIBRARY_PATH=$dir run -1 "$go_scenario"
+	[[ $output = *"version \`BK_1.4' not found"* ]]
+}
