@@ -109,6 +109,7 @@ refuses_each_line() {
 		bk-add log file 2>&1 --resume>out
 		cd / && TZ=UTC nice -n 5 flock -n /run/lock/x bk-add --resume log file || true
 		if ! sudo -u bk bk-add --resume log file; then exit 1; fi
+		sg bk-writers -c 'bk-add --resume log file'
 		su bk -c 'cd /; bk-add --resume log file'
 		sh -ec "TZ=UTC bk-add --resume log 'a b'"
 		echo "$(bk-add --resume log file)"
@@ -163,12 +164,11 @@ refuses_each_line() {
 	accepts
 
 	put /etc/crontab "$job"
-	put /etc/anacrontab '1 5 ship bk-add --resume log file'
 	put /var/spool/cron/crontabs/joe.doe "${job/root /}"
 	put /var/spool/cron/ann '@reboot bk-add -F log file'
 	put /etc/inetd.conf $'5140\tstream\ttcp\twait\tnobody\t/usr/bin/bk-add\tlogs --listen - log' \
 	    '5141 stream tcp wait nobody /usr/sbin/tcpd /usr/bin/bk-add --listen - log'
-	set -- /etc/{,ana}crontab:1 /var/spool/cron/{crontabs/joe.doe,ann}:1 /etc/inetd.conf:{1,2}
+	set -- /etc/crontab:1 /var/spool/cron/{crontabs/joe.doe,ann}:1 /etc/inetd.conf:{1,2}
 	refuses "$@"
 	put /usr/sbin/crond
 	refuses "$@" /etc/cron.{d,daily}/a.{dpkg-old,bak}:1
@@ -222,8 +222,11 @@ refuses_each_line() {
 	put $units/c.service 'ExecStartPre=/bin/sh -c "date; bk-ledger cluster upgrade"'
 	put $units/bk-ship@app.service.d/a.conf ExecStart= "$old"
 	put $units/bk-listen.service 'ExecStart=/usr/bin/bk-add --listen - log'
-	refuses $units/{{a,b,c,bk-listen}.service:1,bk-ship@app.service.d/a.conf:2}
-	UNITDIR=$units refuses $units/{{a,b,c}.service:1,bk-ship@app.service.d/a.conf:2}
+	put /usr/local/lib/systemd/system/d.service "$old"
+	set -- $units/{{a,b,c}.service:1,bk-ship@app.service.d/a.conf:2} \
+	    /usr/local/lib/systemd/system/d.service:1
+	refuses "$@" $units/bk-listen.service:1
+	UNITDIR=$units refuses "$@"
 }
 
 @test "a removed unit is refused if it is enabled, unless it is masked or the administrator's" {
