@@ -156,7 +156,7 @@ restore_record(void *arg, size_t i)
 enum bk_status
 restore_owners(struct restore *r)
 {
-	/* A hub of an older release ignores the marker. */
+	/* A hub may have started since the restore began. */
 	enum bk_status status = restore_refuse_hubs(r);
 
 	if (status == BK_OK)

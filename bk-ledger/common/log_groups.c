@@ -57,7 +57,7 @@ may_have_changed(const struct bk_tree *tree, const char *suffix)
 				  status != BK_ENONODE);
 }
 
-/* When release 0.5.0 adds copies, the only trace is that it has taken a repair lock. */
+/* Copies may have been added with no other trace than a repair lock. */
 bool
 log_groups_may_gain_copies(const struct bk_tree *tree)
 {

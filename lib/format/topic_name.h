@@ -16,7 +16,7 @@ const char *bk_topic_clean(struct bk_bytes *name);
 /*
  * Check a topic or pattern on the command line, and return the name to use. If
  * the command `creates` topics, the argument is cleaned in place. Otherwise it
- * stays unchanged, so that topics from older releases can be drained and
+ * stays unchanged, so that existing topics with such names can be drained and
  * deleted. Both cases warn. An invalid name exits with a usage error.
  */
 const char *bk_topic_argument(const char *text, bool creates);

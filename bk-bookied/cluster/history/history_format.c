@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #define FILE_SIZE (5 * HISTORY_NUMBER_SIZE)
-/* Releases up to 0.6.0 overwrite only this many bytes of the file. They end with a
- * newline, which shows that the times after it are outdated. */
+/* The times follow this many bytes. If those end with a newline, they are in the format
+ * without times, and any times after them are outdated. */
 #define TIMES_OFFSET 60
 
 void

@@ -7,7 +7,7 @@
  * and of the log's epoch. The epoch changes if the log is deleted and loaded again, and
  * with each bk_index_void_stamps() or forced deletion in the cluster.
  *
- * Release 0.4.0 and Apache's tools can change a ledger within an epoch. An update therefore
+ * Apache's tools can change a ledger within an epoch. An update therefore
  * trusts a stamp only for a day, and then repeats the comparison.
  */
 #ifndef BK_INDEX_STAMP_H

@@ -5,7 +5,7 @@
  * A clock can be set back, so timestamps need not ascend from one ledger of a
  * named log to the next. The summary tells a reader how far back they do
  * ascend, and so which ledgers it may search by bisection. A ledger has no
- * summary if it is open, was closed by a recovery, or has an older writer.
+ * summary if it is open, was closed by a recovery, or was written without one.
  */
 #ifndef BK_LEDGER_TIMES_H
 #define BK_LEDGER_TIMES_H

@@ -9,8 +9,8 @@
 
 struct bk_ledger_meta;
 
-/* The value is "ENTRIES MAX MAIN LAG". Release 0.5.0 keeps it when it appends to a parked
- * ledger, so it is valid only for a ledger with exactly ENTRIES entries. */
+/* The value is "ENTRIES MAX MAIN LAG". A parked ledger may have grown without an update
+ * of the value, so it is valid only for a ledger with exactly ENTRIES entries. */
 #define BK_OUTLIERS_KEY "bk.outliers"
 
 /* Return false, and leave *o alone, unless `m` has a valid record for this many entries. */

@@ -7,7 +7,7 @@
  * after a truncation, the group's last ledger has the summaries of its parts.
  *
  * The key is written once, when the ledger is created, and describes only closed ledgers.
- * An older writer creates ledgers without it, and the groups then begin anew.
+ * After a ledger without it, the groups begin anew.
  */
 #ifndef BK_EARLIER_H
 #define BK_EARLIER_H

@@ -29,7 +29,7 @@ enum bk_chain_state {
 };
 
 /* The total length of the ledgers at the positions [from, to), all of which were closed when
- * they were counted. Dumps and backups omit it, and release 0.4.0 drops it with any change. */
+ * they were counted. Dumps and backups omit it. */
 struct bk_chain_total {
 	uint64_t from, to;
 	int64_t bytes;
@@ -77,7 +77,7 @@ struct bk_chain {
 	uint64_t restored;
 	struct bk_chain_total total; /* A cache for keep_bytes, or zeros. */
 	/* The log has listed a ledger with BK_LAG_KEY. The first line is then
-	 * "bkchain 2", which release 0.4.0 refuses. */
+	 * "bkchain 2". */
 	bool is_lagged;
 };
 

@@ -134,8 +134,7 @@ enum bk_status bk_ledger_stat(const struct bk_tree *tree, int64_t ledger_id,
 /* A lagged ledger may have timestamps in any order, but no entry is more than this
  * many milliseconds older than an earlier entry. The value never changes. */
 #define BK_LAG_KEY "bk.lag"
-/* A lagged ledger has this key instead of BK_CHAIN_KEY, from which release 0.4.0
- * concludes that the timestamps ascend. */
+/* A lagged ledger has this key instead of BK_CHAIN_KEY. */
 #define BK_LAG_CHAIN_KEY "bk.lag.chain"
 
 bool bk_ledger_is_lagged(const struct bk_ledger_meta *m);

@@ -9,9 +9,8 @@
  * this machine looks exactly like a running clone of it. The lock of such a
  * process ends with its metadata store session.
  *
- * Earlier releases write "host pid boot-id start-time pid-namespace nonce", and
- * take a different boot id under their own host name for a reboot. They do so
- * only if the third field has the length of a boot id, which a scope never has.
+ * A stored owner may also have the form "host pid boot-id start-time pid-namespace
+ * nonce", which has no scope.
  */
 #include "client/name/named_log.h"
 
@@ -146,7 +145,7 @@ bk_lock_owner_dead(const char *lock_owner)
 	if (kill((pid_t)pid, 0) != 0 && errno == ESRCH)
 		return (true);
 	/* If /proc belongs to another pid namespace, it shows this process
-	 * under another pid. An earlier release's start time is not comparable,
+	 * under another pid. A start time without a scope is not comparable,
 	 * because its time namespace is unknown. */
 	return (us.process.id == getpid() && bk_proc_stat((pid_t)pid, &now) &&
 	    (now.state == 'Z' || (same_scope && now.start != start)));
