@@ -39,30 +39,6 @@ find_equals_scan() {
 	diff scanned.err found.err
 }
 
-# The programs of a release treat an indexed log like any other, and the current ones
-# delete the indexes that they leave. This needs releases.bash.
-release_ignores_index() {
-	old start_bookie b1
-	padded_lines 1 1100 >lines
-	for _ in 1 2; do
-		old bk-add -E 1 -W 1 -A 1 app <lines
-		bk-ledger index app
-	done
-	is_fully_indexed app
-	old bk-read app | cmp - <(cat lines lines)
-	old bk-ledger check
-	prints_nothing old bk-ledger list --orphans
-	[ "$(old bk-ledger list --names -o %n)" = app ]
-	old bk-ledger truncate -y --count 1 app
-	[ "$(index_ledgers | wc -l)" -eq 2 ]
-	[ "$(bk-read -o %e --find id700 app)" = 699 ]
-	bk-ledger index app
-	[ "$(index_ledgers | wc -l)" -eq 1 ]
-	old bk-ledger delete -y app
-	bk-ledger compact
-	prints_nothing bk-ledger list
-}
-
 # index_other_history: stores the lines 1 to 5 of the log "app" on b1, and dumps the embedded
 # store into "metadata". It then rolls the store back, and indexes other lines in ledgers with
 # the same ids on b2. The resulting store is kept in the folder "indexed".

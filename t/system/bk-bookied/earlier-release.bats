@@ -27,7 +27,7 @@ start_as() {
 }
 
 is_refused() {
-	run -76 timeout 120 "$@"
+	run -76 timeout 60 "$@"
 	[[ $output = *'bookie old runs a release before 0.3.0'*'bk-upgrade(7)'* ]]
 }
 

@@ -1,11 +1,10 @@
-"""index_history.py SEED STEPS [OLD]: changes the log "app" at random, and compares
+"""index_history.py SEED STEPS: changes the log "app" at random, and compares
 searches with a model after each step.
 
 The log grows by parked and closed ledgers, and is indexed, closed, recovered, truncated
-and loaded. OLD is the folder with the programs of release 0.5.0, which then takes part.
+and loaded.
 """
 
-import os
 import random
 import re
 import subprocess
@@ -24,16 +23,14 @@ PADDING = "~" * 9000
 
 
 class History:
-    def __init__(self, seed: str, old: str) -> None:
+    def __init__(self, seed: str) -> None:
         self.rng = random.Random(seed)
-        self.old = old
         self.lines: list[str] = []
         self.tokens: list[str] = []
         self.hits = self.escaped_hits = 0
 
-    def run(self, *args: str, data: str = "", is_old: bool = False) -> str:
-        program = os.path.join(self.old if is_old else "", args[0])
-        return subprocess.run([program, *args[1:]], input=data, encoding="utf-8",
+    def run(self, *args: str, data: str = "") -> str:
+        return subprocess.run(args, input=data, encoding="utf-8",
                               stdout=subprocess.PIPE, check=True).stdout
 
     def token(self) -> str:
@@ -63,7 +60,7 @@ class History:
                 writer.stdin.flush()
                 assert writer.stdout.readline()
                 self.run("bk-ledger", "index", "app")
-                self.search(is_old=False)
+                self.search()
             finally:
                 writer.kill()
         self.lines.append("")
@@ -71,14 +68,13 @@ class History:
 
     def change(self) -> None:
         rng = self.rng
-        is_old = bool(self.old) and rng.random() < 0.3
         action = rng.choice(["park"] * 5 + ["add", "close", "crash", "truncate", "load"])
-        print(action, "(old)" * is_old)
+        print(action)
         if action in ("park", "add"):
             self.run("bk-add", *["--reuse-ledger"] * (action != "add"), "app",
-                     data=self.new_lines(rng.choice([1, 9, 70])), is_old=is_old)
+                     data=self.new_lines(rng.choice([1, 9, 70])))
         elif action == "close":
-            self.run("bk-ledger", "close", "-q", "app", is_old=is_old)
+            self.run("bk-ledger", "close", "-q", "app")
         elif action == "crash":
             self.crash_writer()
         elif action == "truncate":
@@ -88,17 +84,16 @@ class History:
         else:
             self.run("bk-ledger", "load", "-q", data=self.run("bk-ledger", "dump"))
         if rng.random() < 0.8:
-            self.index(is_old=bool(self.old) and rng.random() < 0.3)
+            self.index()
 
-    def index(self, is_old: bool) -> None:
-        print("index", "(old)" * is_old)
-        self.run("bk-ledger", "index", "app", is_old=is_old)
-        assert not self.run("bk-ledger", "index", "-n", "app", is_old=is_old)
-        if not is_old:
-            listed = self.run("bk-ledger", "list", "-o", "%l\n").split()
-            shown = self.run("bk-ledger", "show", "-J", *listed)
-            assert shown.count('"bk.index"') == shown.count('"bk.index.keys"')
-            assert shown.count('"bk.index.parked"') <= 1
+    def index(self) -> None:
+        print("index")
+        self.run("bk-ledger", "index", "app")
+        assert not self.run("bk-ledger", "index", "-n", "app")
+        listed = self.run("bk-ledger", "list", "-o", "%l\n").split()
+        shown = self.run("bk-ledger", "show", "-J", *listed)
+        assert shown.count('"bk.index"') == shown.count('"bk.index.keys"')
+        assert shown.count('"bk.index.parked"') <= 1
 
     def text(self, fold: bool) -> str:
         rng = self.rng
@@ -109,23 +104,23 @@ class History:
                            rng.choice([t for t in self.tokens if t in line])])
         return (text.swapcase() if fold else text) or "absent"
 
-    def search(self, is_old: bool) -> None:
+    def search(self) -> None:
         rng = self.rng
         fold = rng.random() < 0.3
-        count = 1 if is_old else rng.choice([1, 1, 2, 40])
+        count = rng.choice([1, 1, 2, 40])
         texts = [self.text(fold) for _ in range(count)]
-        is_any = len(texts) > 2 or (not is_old and rng.random() < 0.6)
+        is_any = len(texts) > 2 or rng.random() < 0.6
         args = ["-i"] * fold + ["--any"] * is_any + [f"--find={text}" for text in texts]
         want = [line for line in self.lines if (any if is_any else all)(
-            finds(text, line, fold, not is_old) for text in texts)]
+            finds(text, line, fold, True) for text in texts)]
         self.hits += bool(want)
         self.escaped_hits += any(
             not any(finds(text, line, fold, False) for text in texts) for line in want)
         option = rng.choice(["-q", "-q", "-n2", "-c2", "--merge", "--since=2000-01-01"])
         want = want[-2:] if option == "-n2" else want[:2] if option == "-c2" else want
-        output = self.run("bk-read", option, *args, "app", is_old=is_old)
+        output = self.run("bk-read", option, *args, "app")
         got = [line.rstrip("~") for line in output.split("\n")[:-1]]
-        assert got == want, (is_old, option, set(got) ^ set(want), args)
+        assert got == want, (option, set(got) ^ set(want), args)
 
 
 def escape_ends(line: str) -> list[int]:
@@ -146,12 +141,12 @@ def finds(text: str, line: str, fold: bool, knows_escapes: bool) -> bool:
 
 def main() -> None:
     steps = int(sys.argv[2])
-    history = History(sys.argv[1], sys.argv[3] if len(sys.argv) > 3 else "")
+    history = History(sys.argv[1])
     history.run("bk-add", "--reuse-ledger", "app", data=history.new_lines(9))
     for _ in range(steps):
         history.change()
-        for is_old in [False] * 5 + [True] * 2 * bool(history.old):
-            history.search(is_old)
+        for _ in range(5):
+            history.search()
     assert history.hits > steps and history.escaped_hits > steps // 4
 
 

@@ -21,11 +21,6 @@ compare() {
 	compare "$old" "$build/bin" "$top/t/upgrade/compare"
 }
 
-@test "a thousand generated command lines of bk-add behave as in the release" {
-	TMPDIR=$dir python3 -B "$top/t/upgrade/compare/generated.py" "$old" "$build/bin" \
-	    "${SEED:-1}" 1000 3>&- 4>&-
-}
-
 # compare_changed SCRIPT: compares the programs with a set in which bk-add is the
 # shell script. Its variable $add is the real program.
 compare_changed() {

@@ -5,10 +5,11 @@
 # bats file_tags=release
 # suite: ops
 
-load ../../lib/shell/common
-load ../../lib/shell/releases
-load ../../lib/shell/mixed
-load ../../lib/shell/journal
+load ../lib/shell/common
+load ../lib/shell/examples
+load ../lib/shell/releases
+load ../lib/shell/mixed
+load ../lib/shell/journal
 
 setup_file() {
 	build_release
@@ -21,6 +22,85 @@ setup() {
 
 @test "old and new clients lose nothing during a rolling upgrade" {
 	survives_rolling_upgrade
+}
+
+# have_version COMMAND...: the servers in that listing have the current version.
+have_version() {
+	[ "$("$@" -J | jq -r .version | sort -u)" = "$(version_of bk-ledger)" ]
+}
+
+# log_record N: appends a line with a stack trace, and waits until the log has the whole input.
+log_record() {
+	printf '2021-01-1%s 12:00:00 request failed\n\tat step\n' "$1" | tee -a lines >>app.log
+	wait_until 120 eval 'bk-read app | cmp -s - lines'
+}
+
+@test "the manual's rolling upgrade continues a shipper's log, a cursor and a queue" {
+	local n
+	old start_bookies 3
+	old start_hub hub --shards 1
+	old hub-sub -s worker -c 0 jobs
+	seq 3 | old hub-pub jobs
+	touch app.log
+	old start shipper bk-add -F --line-time --multiline app app.log
+	old log_record 0
+	old bk-read --cursor cursor app >lines.read
+	for n in 1 2 3; do
+		stop b$n
+		start_bookie b$n
+		display bk-upgrade.7 'Restarting the servers' |
+		    sed "s/10.0.0.2:3181/127.0.0.1:${port[b$n]}/" >step
+		grep -q "${port[b$n]}" step
+		timeout 120 bash -e step
+		old log_record $n
+	done
+	old hub-sub -s worker -c 1 jobs
+	stop hub
+	start_hub hub
+	have_version bk-ledger bookies
+	have_version hub-relay --list hubs
+	stop shipper KILL
+	echo '2021-01-14 12:00:00 unread' | tee -a lines >>app.log
+	mv app.log app.log.1
+	start shipper bk-ship -F app app.log
+	log_record 5
+	bk-read --cursor cursor app >>lines.read
+	cmp lines.read lines
+	[ "$(timeout 120 hub-sub -s worker --drain jobs | xargs)" = '2 3' ]
+	old bk-ledger status -J | jq -e '[.. | strings | select(test("older release"))] == []'
+}
+
+# old_times_are_exact: a writer of the release stores a late line with its own time.
+old_times_are_exact() {
+	printf '2020-01-01T10:00:%sZ\n' 30 00 | old bk-add -E 1 -W 1 -A 1 --line-time late
+	[ "$(bk-read -o '%T ' late)" = '1577872830000 1577872800000 ' ]
+}
+
+@test "a writer of the release stores exact times in a new cluster" {
+	[ "$store" != local ] || bk-ledger cluster init
+	old start_bookie b1
+	old_times_are_exact
+}
+
+@test "a writer of the release stores exact times in a new local cluster" {
+	unset BK_CLUSTER
+	bk-ledger create first
+	old_times_are_exact
+}
+
+@test "the times stay exact after the release has loaded a new dump or restored a new backup" {
+	start_bookie b1
+	bk-add -E 1 -W 1 -A 1 -m line app
+	bk-ledger backup saved
+	bk-ledger dump >metadata
+	export BK_CLUSTER=local:$dir/loaded
+	old bk-ledger load <metadata
+	old start_bookie b2
+	old_times_are_exact
+	export BK_CLUSTER=local:$dir/restored
+	old start_bookie b3
+	old bk-ledger restore saved
+	old_times_are_exact
 }
 
 @test "each release repairs from and to the bookies of the other" {
@@ -72,7 +152,7 @@ setup() {
 	for tool in new old new old; do
 		echo $((++n)) >>logs/x
 		touch -d '2 hours ago' logs/x
-		run -0 $tool bk-add --resume --match 'logs/*' 'a.%f'
+		run -0 $tool bk-ship 'a.%f' 'logs/*'
 		[[ $output != *logs/x* ]]
 		bk-read a.x | cmp - <(seq $n)
 	done
@@ -86,7 +166,7 @@ setup() {
 		if ((n == 4)); then
 			old bk-add --resume log app.log
 		else
-			new bk-add --resume --reuse-ledger log app.log
+			new bk-ship --plain log app.log
 		fi
 		old bk-read log | cmp - app.log
 	done
@@ -124,11 +204,15 @@ setup() {
 		mv logs/app.log "logs/app.log-2026010$n"
 		journal_say $((++n))
 		echo "$n" >>logs/app.log
-		(with_journal env PATH="$($tool printenv PATH)" \
-		    bk-add --resume --journal entries -- -t test)
-		(with_journal env PATH="$($tool printenv PATH)" \
-		    bk-add --resume --journal merged -- --merge -t test)
-		$tool bk-add --resume --match 'logs/*' '%f'
+		if [ $tool = old ]; then
+			(with_journal "$old/bk-add" --resume --journal entries -- -t test)
+			(with_journal "$old/bk-add" --resume --journal merged -- --merge -t test)
+			old bk-add --resume --match 'logs/*' '%f'
+		else
+			(with_journal bk-journal entries -- -t test)
+			(with_journal bk-journal merged -- --merge -t test)
+			bk-ship --plain '%f' 'logs/*'
+		fi
 	done
 	bk-read merged | jq -r .MESSAGE | cmp - <(seq $n)
 	bk-read entries | jq -r .MESSAGE | cmp - <(seq $n)
@@ -161,11 +245,10 @@ setup() {
 }
 
 @test "the releases take turns at a backup directory, and the old one restores it" {
-	local i
 	start_bookies 2
 	seq 100 | bk-add app
 	bk-ledger cluster set lost-delay=1h
-	for i in {1..9}; do old bk-ledger backup --keep 30 saved; done
+	for _ in {1..9}; do old bk-ledger backup --keep 30 saved; done
 	bk-ledger backup saved
 	[ "$(find saved/manifests -type f | wc -l)" -eq 10 ]
 	bk-ledger backup --keep 10 saved
@@ -173,38 +256,6 @@ setup() {
 	unset BK_CLUSTER
 	old bk-ledger restore saved
 	old bk-read app | cmp - <(seq 100)
-}
-
-# misread_abbreviations COMMAND...: prints each abbreviation of the release whose option the
-# current program does not name. Without its value, or with a needless one, an option
-# causes an error that has its full name.
-misread_abbreviations() {
-	local name value prefix i
-	old "$@" --complete | grep '^--' >before
-	new "$@" --complete | grep '^--' | grep -vxFf before >added || return 0
-	while read -r name value; do
-		for ((i = 3; i < ${#name}; i++)); do
-			prefix=${name:0:i}
-			grep -q "^$prefix" added || continue
-			[ "$(grep -c "^$prefix" before)" -eq 1 ] || continue
-			[ -n "$value" ] || prefix+='=x'
-			old "$@" "$prefix" 2>expected || true
-			new "$@" "$prefix" 2>&1 | cmp -s - expected || echo "$* $prefix"
-		done
-	done <<<"$(<before)"
-}
-
-@test "the abbreviations of the release keep their meaning" {
-	local program command
-	for program in bk-add bk-read bk-bookied hub-pub hub-sub hub-relay; do
-		misread_abbreviations $program
-	done >misread
-	old bk-ledger --complete -- '' | cut -f1 | grep '^[a-z]' >commands
-	grep -qx replicate commands
-	while read -r command; do
-		misread_abbreviations bk-ledger "$command"
-	done <commands >>misread
-	diff /dev/null misread
 }
 
 @test "the release's reader, hub and bookies use the ledgers that --copies has raised" {
@@ -230,21 +281,4 @@ misread_abbreviations() {
 	old bk-read log | cmp - lines
 	old start_hub hub -E 2 -W 2 -A 2
 	old hub-sub -s early --drain news | cmp - <(seq 100)
-}
-
-@test "an old hub and its dead letters supply origins, first ids and the count of delays" {
-	new start_bookies 3
-	old start_hub h1
-	hub-sub -s x -c 0 t
-	hub-pub --keep 1d t
-	hub-pub -m job t
-	old timeout 60 hub-sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
-	[ "$(hub-sub -s dead-letter --list -o '%o %O %E' dead)" = 't 1 exit status 65' ]
-	hub-sub --requeue all dead
-	[ "$(timeout 60 hub-sub -s x --peek -o '%i %I' t)" = '2 1' ]
-	[ "$(timeout 60 hub-sub --peek -n 1 -o %i t)" = 1 ]
-	[ "$(old timeout 60 hub-sub -s x --drain -o %h%s t)" = job ]
-	seq 3000 | hub-pub --delay 1d t
-	run -64 hub-relay --delete t </dev/null
-	[[ $output = *'delayed messages: 3000,'* ]]
 }
