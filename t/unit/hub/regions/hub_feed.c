@@ -3,115 +3,16 @@
  * receives, and how long the log is retained for it.
  */
 #include "config/opt/opt.h"
-#include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
 #include "hub-relay/region/replication.h"
 #include "hub-relay/subscriptions/pattern.h"
-#include "t/lib/fixtures/hub_client_ops.h"
+#include "t/lib/fixtures/hub_remote_ops.h"
 
 #define KEEP_MS 60000
 #define LEDGER 3000 /* ledger size in bytes */
 
 static struct sim_cluster *cluster;
 static struct remotes remotes;
-static const uint8_t key[16];
-
-static struct region_msg
-us(void)
-{
-	return ((struct region_msg){.region = rig_text("fra"),
-	    .instance = rig_text("0123456789abcdef0123456789abcdef"),
-	    .key = {key, sizeof(key)},
-	    .nshards = 1,
-	    .epoch = 1});
-}
-
-/* Send a replication request with the given transaction id. */
-static void
-send_query(struct client *c, uint64_t txn_id, enum bk_hub_type what,
-    const struct region_msg *relay)
-{
-	struct bk_buf out;
-
-	bk_buf_init(&out);
-	if (region_msg_put(relay, &out) == -1)
-		abort();
-	c->txn_id = txn_id - 1;
-	(void)rig_send(c,
-	    (struct bk_hub_request){.type = what,
-		.relay = {bk_buf_head(&out), bk_buf_len(&out)}});
-	bk_buf_fini(&out);
-}
-
-/* Send an INTEREST request, which asks the source to replicate a topic. `last`
- * is the id of the last message that the remote region already has, and
- * `number` is the request's sequence number. */
-static void
-want(struct client *c, uint64_t txn_id, const char *topic, uint64_t last,
-    uint64_t number)
-{
-	const struct region_item item = {.topic = rig_text(topic),
-	    .last = last};
-	struct region_msg relay = {.number = number};
-	struct bk_buf items;
-
-	bk_buf_init(&items);
-	if (region_item_put(&item, &items) == -1)
-		abort();
-	relay.items =
-	    (struct bk_bytes){bk_buf_head(&items), bk_buf_len(&items)};
-	send_query(c, txn_id, BK_HUB_REQ_INTEREST, &relay);
-	bk_buf_fini(&items);
-}
-
-/* Decode the next frame of the stream. Return false if it is missing or is a
- * refusal. */
-static bool
-next(struct client *c, struct region_msg *relay, struct rig_frame **f)
-{
-	*f = rig_next(c);
-	return (*f != NULL && (*f)->r.code == BK_HUB_OK &&
-	    region_msg_decode((*f)->r.result, relay) == BK_OK);
-}
-
-static bool
-is_followed(struct client *c, uint64_t txn_id, const struct region_msg *who,
-    struct region_msg *result)
-{
-	struct rig_frame *f;
-	bool good;
-
-	send_query(c, txn_id, BK_HUB_REQ_FOLLOW, who);
-	good = next(c, result, &f);
-	result->region = result->instance = result->items = rig_text("");
-	free(f);
-	return (good);
-}
-
-/* Count the replicated messages up to the next frame that reports a log
- * position, and store that frame in *pos. Return -1 if the stream ends
- * first. */
-static int
-count(struct client *c, struct region_msg *pos)
-{
-	struct region_item item;
-	struct bk_cursor items;
-	struct rig_frame *f;
-	int n = 0;
-
-	do {
-		if (!next(c, pos, &f)) {
-			free(f);
-			return (-1);
-		}
-		bk_cursor_init(&items, pos->items.data, pos->items.len);
-		while (region_item_next(&items, &item))
-			n++;
-		free(f);
-	} while (pos->number == 0);
-	pos->items = rig_text("");
-	return (n);
-}
 
 static void
 test_refusals(struct rig *r)
@@ -321,25 +222,6 @@ test_size_limit(void)
 	remotes.keep_bytes = 0;
 	rig_close(here);
 	rig_kill(&r);
-}
-
-static int
-request_deletion(struct client *c, const char *topic)
-{
-	return (request_code(c,
-	    (struct bk_hub_request){.type = BK_HUB_REQ_DELETE,
-		.topic = rig_text(topic)}));
-}
-
-/* Read the replication stream until it reports a log position, and send a
- * CONFIRM request for that position. */
-static void
-confirm_next(struct client *c)
-{
-	struct region_msg pos;
-
-	(void)count(c, &pos);
-	send_query(c, 1, BK_HUB_REQ_CONFIRM, &pos);
 }
 
 static void

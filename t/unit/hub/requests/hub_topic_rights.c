@@ -101,9 +101,67 @@ test_pattern(void)
 	world_end(&w);
 }
 
+static int
+change_pattern(struct client *c, unsigned flags, const char *glob)
+{
+	struct bk_hub_request r = make_request(BK_HUB_REQ_MATCH, glob, "");
+	const struct bk_hub_match_request m = {.flags = flags,
+	    .mode = BK_HUB_CREATE_OR_ATTACH,
+	    .subscriber = rig_text("p"),
+	    .prefs.pause_ms =
+		flags == BK_MATCH_PAUSE ? BK_HUB_PAUSE_FOREVER : 0};
+	struct bk_buf encoded = {0};
+	int code;
+
+	if (bk_hub_match_request_put(&m, &encoded) == -1)
+		abort();
+	r.match = bk_buf_content(&encoded);
+	code = request_code(c, r);
+	bk_buf_fini(&encoded);
+	return (code);
+}
+
+/* Publish to a topic, and return whether the pattern's subscriber gets the message. */
+static bool
+is_delivered(struct world *w, const char *topic)
+{
+	struct client *c = rig_connect(&w->hub);
+	uint64_t id = publish_to(w->pub, topic, "m");
+	bool result = subscribe_as(c, topic, "p", BK_HUB_ATTACH) == BK_HUB_OK &&
+	    next_id(c) == id;
+
+	rig_close(c);
+	return (result);
+}
+
+static void
+test_foreign_pattern(void)
+{
+	struct client *c;
+	struct world w;
+
+	tap_case(
+	    "a client changes another's pattern only within its own rights");
+	world_begin(&w);
+	c = rig_connect(&w.hub);
+	c->only_topic = "public";
+	is_int(change_pattern(w.pub, 0, "*"), BK_HUB_OK, "a pattern is stored");
+	is_int(change_pattern(c, BK_MATCH_REMOVE, "*"), BK_HUB_MALFORMED,
+	    "the client cannot remove it");
+	is_int(change_pattern(c, BK_MATCH_PAUSE, "*"), BK_HUB_MALFORMED,
+	    "the client cannot pause it");
+	is_int(change_pattern(c, BK_MATCH_PAUSE, "p*"), BK_HUB_OK,
+	    "the client pauses a part");
+	ok(!is_delivered(&w, "public"), "its own topic is paused");
+	ok(is_delivered(&w, "private"), "the other topic is not paused");
+	rig_close(c);
+	world_end(&w);
+}
+
 int
 main(void)
 {
+	test_foreign_pattern();
 	test_resume();
 	test_pattern();
 	return (tap_done());
