@@ -1,0 +1,6 @@
+# hub-relay/shard/topics/match.c
+# A topic is idle only if all its subscriptions are.
+# test: t/unit/hub/requests/hub_mixed.c
+# case: a shard matches its model while all features are mixed
+# expect: is lost
+/^match_is_idle(/,/^}/s/i < t->nsubs/i < t->nsubs \&\& i < 1/

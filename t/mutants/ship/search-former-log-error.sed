@@ -1,0 +1,6 @@
+# bk-add/ship/files/resume.c
+# A failed search in the log of a file's former path is an error.
+# test: t/unit/add/search_faults.c
+# case: an unreadable ledger fails the search for a moved file's position
+# expect: it does not pass over a read error
+/^seek_inherited(/,/^}/s/search_log(&search)) != BK_OK/search_log(\&search)) == BK_ENOMEM/
