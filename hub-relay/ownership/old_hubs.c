@@ -1,22 +1,9 @@
-/* old_hubs.c - reports the hubs whose feature level is too low, and waits for their end. */
+/* old_hubs.c - waits until no hub whose feature level is too low is registered. */
 #include "hub-relay/ownership/old_hubs.h"
 
-#include "base/log/log.h"
 #include "meta/store/node.h"
 
-#include <inttypes.h>
-
 #define POLL_INTERVAL (100 * BK_MS)
-
-void
-old_hub_report(const struct bk_hub_info *h, const char *consequence)
-{
-	bk_log(BK_LOG_ERROR,
-	    "hub %s on %s (pid %" PRId64
-	    ") is older than release " BK_HUB_OLDEST_RELEASE
-	    ", so %s; stop all such hubs, then upgrade them",
-	    h->id, h->host, h->pid, consequence);
-}
 
 static const struct bk_hub_info *
 find_old(const struct bk_hub_list *list)

@@ -418,6 +418,8 @@ test_foreign_entry(void)
 	    cache_find(s->o.cache, s->o.log->cache_key, pos);
 	size_t len = k->entry.payload.len;
 
+	if (!cached_unpack(k))
+		abort();
 	k->entry.payload.len = ENTRY_HEAD;
 	is_int(run(s, r), BK_EBADMETA, "the pass fails");
 	is_int(claim_at(s->o.claim)->nledgers, ledgers, "all ledgers are kept");

@@ -4,6 +4,7 @@
  */
 #include "hub-relay/ownership/peers.h"
 #include "t/lib/tap.h"
+#include "wire/hedwig/hedwig.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -13,7 +14,8 @@
 
 /* The only peer hub. The stubs below report it in place of the list of hubs in
  * the metadata store. */
-static struct bk_hub_info there = {.id = "0123456789abcdef"};
+static struct bk_hub_info there = {.id = "0123456789abcdef",
+    .level = BK_HUB_FEATURES};
 
 size_t
 bk_hub_list_count(const struct bk_hub_list *l)

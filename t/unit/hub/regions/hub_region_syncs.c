@@ -23,6 +23,7 @@ remote_hub(void)
 	    .instance = rig_text("0123456789abcdef0123456789abcdef"),
 	    .key = {key, sizeof(key)},
 	    .nshards = 1,
+	    .features = BK_HUB_FEATURES,
 	    .epoch = 1});
 }
 
