@@ -35,9 +35,9 @@ refuses_bookie() {
 	is_refused bk-bookied --id new --listen 127.0.0.1:0 --data new
 }
 
-@test "a bookie and a writer refuse to work beside a bookie of 0.2.0" {
+# bats test_tags=quick
+@test "a writer refuses to work beside a bookie of 0.2.0" {
 	start_as 0.2.0 old
-	refuses_bookie
 	is_refused bk-add -E 1 -W 1 -A 1 -m line log
 	stop old
 	start_bookie old --id old
@@ -57,6 +57,7 @@ refuses_bookie() {
 	bk-add -E 2 -W 2 -A 2 -m line log
 }
 
+# bats test_tags=quick
 @test "a persistent registration of 0.2.0 counts only while its bookie runs" {
 	start_as 0.2.0 old --stay-listed
 	refuses_bookie
@@ -87,6 +88,7 @@ refuses_bookie() {
 	[ "$(tree-check "$BK_CLUSTER" get -bk/allows-lag)" = 0.5.0 ]
 }
 
+# bats test_tags=quick
 @test "a dump has the record lag, and a load and a restore create the node allows-lag" {
 	start_bookie b1
 	bk-add -E 1 -W 1 -A 1 -m line log
