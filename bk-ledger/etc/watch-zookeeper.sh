@@ -14,20 +14,40 @@ log_mark=$(od -An -N 8 -t u8 /dev/urandom | tr -d ' ')
 watch_options=(-Dorg.slf4j.simpleLogger.{showDateTime=true,dateTimeFormat="$log_mark"}
     -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.ZooKeeperCriticalThread=error)
 
-# A follower of ZooKeeper 3.9 also writes while it catches up. Only the stack trace
-# distinguishes a failure of that write from a lost connection.
-fatal_message='(Severe unrecoverable error|Got IO exception during shutdown)'
-follower_message='Exception when following the leader'
-write_frame='at org\.apache\.zookeeper\.server\.persistence\.FileTxnLog\.(append|commit)\('
+# Only a failed snapshot or a failed write of the transaction log causes these messages.
+fatal_message='(Severe unrecoverable error, exiting|Got IO exception during shutdown)'
+write_frame='at org\.apache\.zookeeper\.server\.persistence\.FileTxnLog\.(append|commit|rollLog)\('
+
+# Two threads write the transaction log, the second only since ZooKeeper 3.9. Each logs the
+# same message after a failed write and after the loss of its leader, so only the stack
+# trace can decide. Messages of other threads can come before that trace, which is therefore
+# awaited until the thread's own frame appears.
+declare -A awaited_traces=()
+
+# follow_traces LINE
+follow_traces() {
+	case $1 in
+	*'SyncRequestProcessor.run('*) unset 'awaited_traces[sync]' ;;
+	*'Follower.followLeader('*) unset 'awaited_traces[follower]' ;;
+	esac
+}
+
+# begin_message TEXT
+begin_message() {
+	message=$1
+	case $1 in
+	'Severe unrecoverable error, from thread : SyncThread'*) awaited_traces[sync]=1 ;;
+	'Exception when following the leader') awaited_traces[follower]=1 ;;
+	esac
+}
 
 # reports_failed_write LINE: $message is the latest message that began with the mark.
 reports_failed_write() {
 	if [ -z "$message" ]; then
 		[[ $1 =~ $fatal_message|$write_frame ]]
-	elif [ "$message" = "$follower_message" ]; then
-		[[ $1 =~ $write_frame ]]
 	else
-		[[ $message =~ ^$fatal_message ]]
+		[[ $message =~ ^$fatal_message ]] ||
+		    [[ ${#awaited_traces[@]} -gt 0 && $1 =~ $write_frame ]]
 	fi
 }
 
@@ -38,7 +58,11 @@ watch_output() {
 	set +e
 	trap '' HUP INT PIPE TERM
 	while IFS= read -r line; do
-		[[ $line != "$log_mark "* ]] || line=${line#* } message=${line#* - }
+		if [[ $line = "$log_mark "* ]]; then
+			line=${line#* }
+			begin_message "${line#* - }"
+		fi
+		follow_traces "$line"
 		if reports_failed_write "$line"; then
 			IFS= read -r -t 0.1 cause
 			kill -KILL "$1"
