@@ -19,8 +19,9 @@ struct bk_visit {
 	enum bk_status status;
 	struct bk_ledger_meta meta;
 	int32_t version;
-	/* The node's creation time, by the store's clock. */
+	/* The node's creation, by the store's clock and in its order of transactions. */
 	int64_t created_ms;
+	uint64_t created_zxid;
 };
 
 /* A visitor may block. It may keep v->meta by copying the struct and calling

@@ -249,6 +249,8 @@ bk_lmdb_node_stat(const struct bk_lmdb_node *node, struct bk_node_stat *stat)
 	stat->cversion = (int32_t)(2 * node->ncreated - node->nchildren);
 	stat->created_ms = node->created_ms;
 	stat->modified_ms = node->modified_ms;
+	stat->created_zxid = node->created_zxid;
+	stat->modified_zxid = node->modified_zxid;
 	stat->owner = node->owner;
 	stat->nchildren = node->nchildren;
 }

@@ -66,6 +66,9 @@ struct bk_node_stat {
 	int32_t cversion;    /* number of changes to the list of children */
 	int64_t created_ms;  /* creation time by the store's wall clock */
 	int64_t modified_ms; /* time of the last data change; 0 if unknown */
+	/* The numbers of the transactions that created the node and last changed its
+	 * data. Unlike the times, they always increase, until the store is restored. */
+	uint64_t created_zxid, modified_zxid;
 	/* The session that owns the node if it is ephemeral, otherwise 0. */
 	uint64_t owner;
 	uint32_t nchildren;

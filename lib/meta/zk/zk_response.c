@@ -100,6 +100,8 @@ set_stat(struct bk_meta_call *call, const struct Stat *stat)
 	    .cversion = stat->cversion,
 	    .created_ms = stat->ctime,
 	    .modified_ms = stat->mtime,
+	    .created_zxid = (uint64_t)stat->czxid,
+	    .modified_zxid = (uint64_t)stat->mzxid,
 	    .owner = (uint64_t)stat->ephemeralOwner,
 	    .nchildren = (uint32_t)stat->numChildren,
 	};

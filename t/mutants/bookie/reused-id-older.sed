@@ -3,4 +3,4 @@
 # test: t/unit/bookie/cluster/loss_rules.c
 # case: entries under a reused id are discarded only with consent
 # expect: an older ledger is kept
-/^note_if_reused(/,/^}/s/v->created_ms <= s->lost\.latest_ms/false/
+/^may_predate_restore(/,/^}/s/v->created_ms <= s->lost\.latest_ms/false/

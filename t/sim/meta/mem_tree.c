@@ -26,6 +26,7 @@ struct mem_tree {
 	mem_trace_fn *trace;
 	void *trace_arg;
 	int64_t date_ms;
+	uint64_t zxid; /* The number of the latest change. */
 };
 
 /* The state needed to roll back one operation, or to send its notifications
@@ -269,6 +270,7 @@ do_create(struct mem_tree *t, const struct bk_meta_op *op, uint64_t session,
 	u->node = node_new(full, op->data);
 	u->node->stat.created_ms = now_ms;
 	u->node->stat.modified_ms = t->date_ms;
+	u->node->stat.created_zxid = u->node->stat.modified_zxid = ++t->zxid;
 	if (op->node == BK_NODE_EPHEMERAL ||
 	    op->node == BK_NODE_EPHEMERAL_SEQUENTIAL)
 		u->node->stat.owner = session;
@@ -300,6 +302,7 @@ do_set(struct mem_tree *t, const struct bk_meta_op *op, struct undo *u)
 	n->len = op->data.len;
 	n->stat.version++;
 	n->stat.modified_ms = t->date_ms;
+	n->stat.modified_zxid = ++t->zxid;
 	return (BK_OK);
 }
 

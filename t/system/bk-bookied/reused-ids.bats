@@ -108,6 +108,37 @@ refuses_to_start() {
 	[ "$(bk-read before)" = kept ]
 }
 
+restart_store() {
+	[ "$store" = zk ] || return 0
+	# shellcheck disable=SC2034 # stop reads it
+	pid[zookeeper]=$ZK_PID
+	stop zookeeper KILL
+	restart_zookeeper
+}
+
+@test "a ledger from a fast clock is no reused id, and hides none" {
+	start_bookie b2 --id b2
+	stop b2
+	FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 with_clock +1d restart_store
+	start_bookie b1 --id b1
+	LD_PRELOAD=$build/t/preload/clock_jump.so bk-add -m kept audit
+	await_history
+	stop b1
+	restart_store
+	# The file HISTORY of release 0.6.0 has no times.
+	sed -i -E 's/^(.{59}) .*/\1/' b1/data/current/HISTORY
+	start_bookie b1 --id b1
+	await_history
+	stop b1
+	cp -a "$files" snapshot
+	write_payroll
+	reuse_ids
+	refuses_to_start
+	bk-ledger bookie --accept-damage b1
+	start_bookie b1 --id b1
+	[ "$(bk-read audit)" = kept ]
+}
+
 # bats test_tags=store:zk
 @test "a new ledger that a bookie received before it reached the restored store is kept" {
 	local id
