@@ -17,6 +17,7 @@
 #ifndef BOOKIE_MAINTENANCE_H
 #define BOOKIE_MAINTENANCE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_admin_inbox;
@@ -32,6 +33,8 @@ struct maintenance *maintenance_new(struct bk_loop *loop, struct store *store,
     struct gc *gc, struct limbo_repair *limbo_repair);
 void maintenance_free(struct maintenance *u);
 
+/* Return whether the bookie has found corrupt or missing files that are not repaired yet. */
+bool maintenance_has_damage(struct store *store);
 /* Write the reply to "compact status" to `text`, of BK_ADMIN_CMD_TEXT_MAX bytes. */
 void maintenance_describe(struct store *store, struct gc *gc, char *text);
 

@@ -110,12 +110,39 @@ step_await_address(struct bookie *b)
 		&b->identity, &b->sockets)));
 }
 
+/* Return whether the bookie has run since an unchecked acceptance was given. That
+ * acceptance concerned a working bookie, and not the damage that this start may find. */
+static bool
+is_outdated(const struct bookie *b, const struct bk_node *acceptance)
+{
+	const struct bk_tree *tree = membership_tree(b->membership);
+	char path[BK_PATH_MAX + 1];
+	struct bk_node_stat record;
+
+	generation_path(tree, b->identity.id, path);
+	return (acceptance->data.len == 0 &&
+	    bk_node_exists(tree->meta, path, BK_NO_WATCH, &record) == BK_OK &&
+	    record.modified_zxid > acceptance->stat.created_zxid);
+}
+
 int
 step_read_acceptance(struct bookie *b)
 {
-	b->is_damage_accepted =
-	    bk_damage_is_accepted(membership_tree(b->membership),
-		b->identity.id) == BK_OK;
+	const struct bk_tree *tree = membership_tree(b->membership);
+	struct bk_node acceptance;
+
+	if (bk_damage_acceptance_read(tree, b->identity.id, &acceptance) !=
+	    BK_OK)
+		return (0);
+	b->is_damage_accepted = !is_outdated(b, &acceptance);
+	bk_node_fini(&acceptance);
+	if (!b->is_damage_accepted) {
+		bk_log(BK_LOG_WARNING,
+		    "bookie %s: ignoring --accept-damage, because the "
+		    "bookie has run since that command",
+		    b->identity.id);
+		(void)bk_damage_accept(tree, b->identity.id, false);
+	}
 	return (0);
 }
 

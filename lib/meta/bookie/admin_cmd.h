@@ -103,9 +103,10 @@ enum bk_status bk_retiring_list(const struct bk_tree *tree,
  * withdraw that permission. */
 enum bk_status bk_damage_accept(const struct bk_tree *tree,
     const char *bookie_id, bool on);
-/* Return BK_OK if that permission is given, and BK_ENONODE if not. */
-enum bk_status bk_damage_is_accepted(const struct bk_tree *tree,
-    const char *bookie_id);
+/* Read that permission, or return BK_ENONODE. The node is empty if its writer did not
+ * check that the bookie was down or damaged. */
+enum bk_status bk_damage_acceptance_read(const struct bk_tree *tree,
+    const char *bookie_id, struct bk_node *node);
 /* Read the --instance name with which a bookie last ran. The name is "" if the
  * bookie had none, or if it cannot be read. */
 void bk_admin_instance_read(const struct bk_tree *tree, const char *bookie_id,
@@ -129,6 +130,9 @@ struct bk_admin_inbox_events {
 	 * cookie (identity record) is missing from the metadata store, the mask
 	 * includes BK_ADMIN_FLAG_RETIRE, so that the bookie stays read-only. */
 	void (*flags)(void *arg, unsigned which);
+	/* Return whether the bookie has found damage. If it has not, a permission to
+	 * start with damage is withdrawn, so that it cannot cover a later loss. */
+	bool (*has_damage)(void *arg);
 };
 
 /*

@@ -7,6 +7,8 @@
 
 #include "meta/bookie/admin_cmd.h"
 
+#define BK_ACCEPT_DAMAGE "accept-damage"
+
 /* Build the path of the node that holds a bookie's admin commands and flags. If
  * `name` is not empty, build the path of the node's child with that name
  * instead. The path is "" if it would be too long. */

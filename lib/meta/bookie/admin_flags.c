@@ -7,8 +7,6 @@
 
 #include <assert.h>
 
-#define ACCEPT_DAMAGE "accept-damage"
-
 static void
 flag_path(const struct bk_tree *tree, const char *bookie_id, unsigned which,
     char path[BK_PATH_MAX + 1])
@@ -85,19 +83,23 @@ enum bk_status
 bk_damage_accept(const struct bk_tree *tree, const char *bookie_id, bool on)
 {
 	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
 
-	bk_admin_cmd_path(tree, bookie_id, ACCEPT_DAMAGE, path);
-	return (on ? bk_tree_ensure(tree, path, (struct bk_bytes){0}) :
-		     bk_tree_delete(tree, path, BK_ANY_VERSION));
+	bk_admin_cmd_path(tree, bookie_id, BK_ACCEPT_DAMAGE, path);
+	status = bk_tree_delete(tree, path, BK_ANY_VERSION);
+	if (status == BK_OK && on)
+		status = bk_tree_ensure(tree, path, bk_text_bytes("checked"));
+	return (status);
 }
 
 enum bk_status
-bk_damage_is_accepted(const struct bk_tree *tree, const char *bookie_id)
+bk_damage_acceptance_read(const struct bk_tree *tree, const char *bookie_id,
+    struct bk_node *node)
 {
 	char path[BK_PATH_MAX + 1];
 
-	bk_admin_cmd_path(tree, bookie_id, ACCEPT_DAMAGE, path);
-	return (bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL));
+	bk_admin_cmd_path(tree, bookie_id, BK_ACCEPT_DAMAGE, path);
+	return (bk_node_get(tree->meta, path, BK_NO_WATCH, node));
 }
 
 void
@@ -122,7 +124,7 @@ enum bk_status
 bk_admin_remove_bookie(const struct bk_tree *tree, const char *bookie_id)
 {
 	static const char *const names[] = {"read-only", "retire",
-	    ACCEPT_DAMAGE, ""};
+	    BK_ACCEPT_DAMAGE, ""};
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status = BK_OK;
 

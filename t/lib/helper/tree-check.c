@@ -12,6 +12,7 @@
  * 	nodes           print the paths of all nodes of the store
  * 	corrupt SUFFIX  overwrite the node ROOT + SUFFIX with garbage
  * 	remove SUFFIX   delete the node ROOT + SUFFIX and all nodes below it
+ * 	touch SUFFIX    write the node ROOT + SUFFIX again, or create it empty
  * 	get SUFFIX      print the data of the node ROOT + SUFFIX
  * 	register ID     register a bookie until the process is killed
  * 	follow N        print the bookies as ID:w, ID:r or ID:wr,
@@ -500,6 +501,23 @@ command_corrupt(const char *argument, int64_t number)
 }
 
 static void
+command_touch(const char *argument, int64_t number)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_node node;
+
+	(void)number;
+	(void)snprintf(path, sizeof(path), "%s%s", tree.root, argument);
+	if (bk_node_get(tree.meta, path, BK_NO_WATCH, &node) == BK_OK)
+		must(bk_node_set(tree.meta, path, node.data, BK_ANY_VERSION,
+			 NULL),
+		    path);
+	else
+		must(bk_tree_ensure(&tree, path, (struct bk_bytes){0}), path);
+	bk_node_fini(&node);
+}
+
+static void
 command_get(const char *argument, int64_t number)
 {
 	char path[BK_PATH_MAX + 1];
@@ -582,6 +600,7 @@ static const struct {
     {"nodes", command_nodes},
     {"corrupt", command_corrupt},
     {"remove", command_remove},
+    {"touch", command_touch},
     {"get", command_get},
     {"register", command_register},
     {"follow", command_follow},

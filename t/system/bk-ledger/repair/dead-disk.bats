@@ -71,8 +71,8 @@ recovers() {
 @test "accepting damage covers one start, and only a bookie that has run" {
 	fill
 	run -66 bk-ledger bookie --accept-damage mistyped:3181
-	bk-ledger bookie --accept-damage "$b1"
 	stop b1
+	bk-ledger bookie --accept-damage "$b1"
 	start_bookie b1 --data "$dir/b1/more"
 	run -1 grep limbo b1.log
 	recovers b1/data
