@@ -9,6 +9,9 @@
 struct zookeeper_servers {
 	struct bk_zk_member *items;
 	size_t n; /* 0 for the embedded store. */
+	/* The servers belong to several quorums. The flag `mismatched` then
+	 * marks those that may be in the wrong one. */
+	bool is_split;
 };
 
 enum zookeeper_effort {

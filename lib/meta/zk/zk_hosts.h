@@ -27,8 +27,9 @@ void bk_zk_hosts_free(struct bk_zk_hosts *h);
 /* Start resolving all names again and probing all servers, in parallel. */
 void bk_zk_hosts_probe(struct bk_zk_hosts *h);
 /* Start probing each address that has not been probed yet, and request its digests
- * too. Call this again when a lookup may have found more addresses. */
-void bk_zk_hosts_inspect(struct bk_zk_hosts *h);
+ * too. Call this again when a lookup may have found more addresses. If
+ * `wants_session` is true, also open a session on each server. */
+void bk_zk_hosts_inspect(struct bk_zk_hosts *h, bool wants_session);
 /* Cancel the running probes of the servers, and discard all probe results. Call
  * this once a connection is established. */
 void bk_zk_hosts_forget(struct bk_zk_hosts *h);
@@ -75,6 +76,8 @@ struct bk_zk_member {
 	char name[340]; /* "HOST:PORT", or "HOST:PORT at ADDRESS" */
 	/* Why the server is not known to work, as in bk_zk_hosts_explain(), or "". */
 	char failure[600];
+	bool
+	    has_no_quorum; /* The server says that it is not serving requests. */
 	struct bk_zk_digests digests;
 };
 /* Return an array of the servers, which the caller frees, and store its length in

@@ -7,7 +7,8 @@
  * server disconnects without a response, the probe connects again and sends a
  * TLS ClientHello, to which a TLS server responds with a TLS record.
  *
- * A second kind of probe sends "mntr", which a server may refuse.
+ * A second kind of probe sends "mntr", which a server may refuse. It then gets
+ * only the server's role, from "srvr".
  */
 #ifndef BK_ZK_PROBE_H
 #define BK_ZK_PROBE_H
@@ -40,7 +41,16 @@ enum bk_zk_health {
 struct bk_zk_digests {
 	bool are_known;  /* The response has a count of mismatches. */
 	bool mismatched; /* The count is not 0, and may still be rising. */
-	bool is_leader, is_standalone;
+	bool is_leader, is_follower, is_standalone;
+	/* Whether the response has a leader's count of the servers connected to it. */
+	bool are_learners_known;
+	size_t learners;
+	size_t
+	    quorum_size; /* The number of configured voters, or 0 if it is unknown. */
+	/* The caller sets this to open a session even without a mismatch. */
+	bool wants_session;
+	uint64_t
+	    session; /* The id of the session that the probe opened, or 0. */
 };
 
 struct bk_zk_probe;

@@ -3,4 +3,4 @@
 # test: t/unit/meta/zk_digests.c
 # case: mismatches stay reported if the second count fails
 # expect: a refused session keeps the report
-s/bk_be32_get((uint8_t \*)p->response + SESSION_TIMEOUT_AT) >/1 >/
+s/bk_be32_get(response + SESSION_TIMEOUT_AT) >/1 >/

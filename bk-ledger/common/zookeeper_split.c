@@ -1,0 +1,110 @@
+/* zookeeper_split.c - compares the roles of the ZooKeeper servers. */
+#include "bk-ledger/common/zookeeper_split.h"
+
+#include <string.h>
+#include <unistd.h>
+
+/* A server numbers its sessions consecutively. The first number is its own id and its
+ * start time in milliseconds, followed by 16 bits of zeros. */
+#define SESSIONS_APART 4096
+
+enum split { NO_SPLIT, SEVERAL_LEADERS, UNLISTED_LEADER };
+
+bool
+zookeeper_is_bk_server(void)
+{
+	/* An unsecured cluster has no keys, and only root and bk can see the second file. */
+	return (access("/etc/bk/server-keys", F_OK) == 0 ||
+	    access("/var/lib/bk-zookeeper/membership", F_OK) == 0);
+}
+
+static enum split
+find_split(const struct zookeeper_servers *servers, bool is_bk_server)
+{
+	const struct bk_zk_digests *leader = NULL;
+	bool is_list_complete = is_bk_server, are_roles_known = true,
+	     has_stray_follower;
+	size_t followers = 0;
+
+	for (size_t i = 0; i < servers->n; i++) {
+		const struct bk_zk_digests *d = &servers->items[i].digests;
+
+		if (d->is_leader && leader != NULL)
+			return (SEVERAL_LEADERS);
+		if (d->is_leader)
+			leader = d;
+		followers += d->is_follower;
+		are_roles_known &= d->is_leader || d->is_follower ||
+		    servers->items[i].has_no_quorum;
+		/* An option may have selected only some of the servers. */
+		is_list_complete &= d->quorum_size <= servers->n;
+	}
+	/* A follower does not name its leader, but a leader counts its followers. A server
+	 * that does not respond may be the leader. */
+	if (leader != NULL)
+		has_stray_follower =
+		    leader->are_learners_known && followers > leader->learners;
+	else
+		has_stray_follower = are_roles_known && followers > 0;
+	return (is_list_complete && has_stray_follower ? UNLISTED_LEADER :
+							 NO_SPLIT);
+}
+
+bool
+zookeeper_seems_split(const struct zookeeper_servers *servers,
+    bool is_bk_server)
+{
+	return (find_split(servers, is_bk_server) != NO_SPLIT);
+}
+
+/* Return whether server `i` is an earlier server under another name or address. */
+static bool
+is_alias(const struct zookeeper_servers *servers, size_t i)
+{
+	uint64_t session = servers->items[i].digests.session;
+
+	while (i-- > 0) {
+		uint64_t other = servers->items[i].digests.session;
+
+		if ((session > other ? session - other : other - session) <
+		    SESSIONS_APART)
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+has_kept_role(const struct bk_zk_member *before,
+    const struct bk_zk_member *after)
+{
+	return (strcmp(before->name, after->name) == 0 &&
+	    before->digests.is_leader == after->digests.is_leader &&
+	    before->digests.is_follower == after->digests.is_follower);
+}
+
+void
+zookeeper_split_confirm(struct zookeeper_servers *servers,
+    struct zookeeper_servers *again, bool is_bk_server)
+{
+	enum split split;
+
+	if (again->n != servers->n)
+		return;
+	for (size_t i = 0; i < again->n; i++) {
+		struct bk_zk_member *m = &again->items[i];
+
+		if (!has_kept_role(&servers->items[i], m) ||
+		    m->digests.session == 0 || is_alias(again, i))
+			m->digests.is_leader = m->digests.is_follower = false;
+	}
+	split = find_split(again, is_bk_server);
+	servers->is_split = split != NO_SPLIT;
+	for (size_t i = 0; servers->is_split && i < again->n; i++) {
+		const struct bk_zk_digests *proven = &again->items[i].digests;
+		struct bk_zk_digests *d = &servers->items[i].digests;
+
+		d->mismatched = split == SEVERAL_LEADERS ? proven->is_leader :
+							   proven->is_follower;
+		d->are_known |= d->mismatched;
+	}
+}

@@ -1,0 +1,23 @@
+/*
+ * zookeeper_split.h - decides whether the listed ZooKeeper servers form several quorums.
+ *
+ * Around an election, a deposed leader and its followers report their old roles for some
+ * seconds, but can commit nothing. A server therefore counts only if a second probe finds
+ * it in the same role, and it then opens a session, which is a transaction.
+ */
+#ifndef LEDGER_ZOOKEEPER_SPLIT_H
+#define LEDGER_ZOOKEEPER_SPLIT_H
+
+#include "bk-ledger/common/zookeeper_servers.h"
+
+/* Return whether this machine is a server of bk-server. Only then is its list of servers
+ * known to be current, so that a leader which it omits is a fault. */
+bool zookeeper_is_bk_server(void);
+/* Return whether the first probes call for a second round. */
+bool zookeeper_seems_split(const struct zookeeper_servers *servers,
+    bool is_bk_server);
+/* Mark `servers` as split if the second round, `again`, proves it. `again` is modified. */
+void zookeeper_split_confirm(struct zookeeper_servers *servers,
+    struct zookeeper_servers *again, bool is_bk_server);
+
+#endif
