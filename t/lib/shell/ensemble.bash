@@ -6,7 +6,7 @@ write_ensemble() {
 	local name id=0 peers=
 	for name; do
 		peers+="server.$((++id))=127.0.0.1:$(free_port):$(free_port)"$'\n'
-		port[$name]=$(free_port)
+		port["$name"]=$(free_port)
 		mkdir -p "$name/data"
 		echo $id >"$name/data/myid"
 	done
