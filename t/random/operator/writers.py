@@ -46,7 +46,8 @@ class Writer:
              + f", keeping {limits}")
         self.name = name
         self.history = History(limits)
-        self.process = Process(name, *(host.enter if host else []), *command, name, *files)
+        self.process = Process(name, *(host.enter if host else []),
+                               *command, name, *files)
         self.sent = 0
         self.has_unknown_end = False  # whether the operator has had to give that up
         self.feeder: threading.Thread | None = None

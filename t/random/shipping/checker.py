@@ -170,9 +170,8 @@ class Checker:
         begun = sum(any(line in counts for line in file.lines) for file in with_header)
         if any(counts[line] < begun for line in self.header):
             return f"{begun} files were stored, but not all of their headers"
-        prefix = f"bk-ship: {self.path}: "
-        texts = [text.removeprefix(prefix) for text in warnings for prefix in prefix
-                 if text.startswith(prefix)]
+        start = f"bk-ship: {self.path}: "
+        texts = [text.removeprefix(start) for text in warnings if text.startswith(start)]
         repeats = sum(max(0, counts[line] - max(1, self.stored.count(line)))
                       for line in set(banners))
         if repeats > sum("repeated" in text for text in texts):

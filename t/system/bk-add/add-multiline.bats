@@ -28,7 +28,7 @@ has_shape() {
 # bats test_tags=quick
 @test "a record starts at each line with a time, and the bytes are unchanged" {
 	{ seq 2; records 1; echo; records 2; } >in
-	bk-add --multiline log <in >copy
+	bk-add --multiline -T log <in >copy
 	cmp copy in
 	has_shape '1 1 4 3'
 	bk-read log | cmp - in
@@ -56,7 +56,7 @@ has_shape() {
 	records 1 >&7
 	wait_until 60 has_shape 3
 	records 2 3 >&7
-	wait_until 60 eval "bk-read log | grep -q 'failure 2'"
+	wait_until 60 grep -q 'failure 2' add.out
 	stop add
 	[ "$status" -eq 0 ]
 	has_shape '3 3 3'
@@ -64,12 +64,12 @@ has_shape() {
 
 @test "the last record of a file is stored when it is idle, and at SIGTERM" {
 	records 1 >app.log
-	start add bk-ship --plain -F --multiline -T log app.log
+	start add bk-ship --plain -F --multiline log app.log
 	wait_until 60 has_shape 3
 	env printf '\tlate\n\tlines\n' >>app.log
 	wait_until 60 has_shape '3 2'
 	records 2 3 >>app.log
-	wait_until 60 grep -q 'failure 2' add.out
+	wait_until 60 eval "bk-read log | grep -q 'failure 2'"
 	stop add
 	[ "$status" -eq 0 ]
 	has_shape '3 2 3 3'

@@ -52,5 +52,5 @@ load ../../lib/shell/common
 	echo 'bk-add.keep-time 1h' >config
 	echo line >app.log
 	bk-ship -C config app app.log
-	bk-ledger show app | grep -E 'keep-time +1h'
+	[ "$(bk-ledger logs -o %a app)" = 3600000 ]
 }

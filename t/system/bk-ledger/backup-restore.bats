@@ -93,6 +93,7 @@ everything() {
 	seq 10 | bk-add app
 	bk-ledger backup saved
 	replace_cluster 1
+	bk-add -m 20 other
 	seq 21 90 >file
 	start shipper bk-ship --plain -F other file
 	start_hub h1

@@ -11,7 +11,7 @@ load ../../lib/shell/disks
 fill_by_following() {
 	local program
 	small_disk 64m
-	for program in bk-add bk-read bk-ledger; do
+	for program in bk-add bk-ship bk-read bk-ledger; do
 		sed "s,/bk-bookied ,/$program ," bin/bk-bookied >"bin/$program"
 		chmod +x "bin/$program"
 	done

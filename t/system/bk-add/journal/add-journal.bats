@@ -91,8 +91,13 @@ socket.send_fds(s, [], [fd])' "$1")
 	resume
 	has_journal log
 	send_field huge
-	# The closed pipe ends bk-add after the first part.
-	resume --window 1 -o %s | head -c 1000000 >/dev/null
+	# Each part needs a new ledger. Kill each run one commit later, until one part is stored.
+	for n in {1..20}; do
+		run -137 with_journal strace -fo trace -e trace=fdatasync -e "inject=fdatasync:signal=KILL:when=$n" \
+		    bk-journal --window 1 --roll-size 1B log
+		bk-ledger close log
+		[ "$(bk-read -n 1 -o %S log)" != 5242748 ] || break
+	done
 	[ "$(bk-read -n 1 -o %S log)" = 5242748 ]
 	run -0 resume
 	[[ $output = *'in parts'* ]]
@@ -439,10 +444,10 @@ expires() {
 	[ "$(bk-ledger list log | wc -l)" -eq 1 ]
 }
 
-@test "--line-time gives each entry the journal's time" {
+@test "each entry gets the journal's time, not the time in its message" {
 	journal_say '2020-01-01T00:00:00Z one'
 	journal_say two
-	resume --line-time --multiline
+	resume
 	says '2020-01-01T00:00:00Z one two'
 	diff <(bk-read -J log | jq .ts) <(bk-read log | jq -r '.__REALTIME_TIMESTAMP[:-3]' |
 	    awk '$1 > newest { newest = $1 } { print newest }')

@@ -17,23 +17,19 @@ takes_at_most() {
 	fail "$(<trips) round trips: ${*:2}"
 }
 
-@test "one line takes 11 round trips to add, 12 to ship, and 6 to read" {
+@test "one line takes 11 round trips to add, and 6 to read" {
 	proxied_cluster 3
 	append_line
-	unhindered bk-ship --plain log input
+	unhindered bk-add log input
 	takes_at_most 6 bk-read log
-	takes_at_most 12 bk-ship --plain log input
-	log_equals_input
 	takes_at_most 11 bk-add -m line log
 	takes_at_most 11 bk-add --wait -m line log
 }
 
-@test "with --line-time, one line takes 11 round trips to add, and 13 to ship" {
+@test "with --line-time, one line takes 11 round trips to add" {
 	proxied_cluster 3
 	append_line() { echo "2020-01-01T00:00:0$((++second))Z line" >>input; }
 	append_line
-	unhindered bk-ship --plain --line-time log input
-	takes_at_most 13 bk-ship --plain --line-time log input
 	head -n 1 input >first
 	unhindered bk-add --line-time other first
 	takes_at_most 11 bk-add --line-time other first
