@@ -27,7 +27,7 @@ next_id() {
 # ship LINE [OPTION]...
 ship() {
 	echo "$1" >>app.log
-	add --resume "${@:2}" log app.log
+	bk-ship --plain -E 1 "${@:2}" log app.log
 }
 
 is_shipped() {
@@ -44,22 +44,21 @@ is_shipped() {
 }
 
 @test "a run without the option neither continues nor parks a ledger" {
-	ship one
-	ship two
-	echo three >>app.log
-	bk-add -E 1 --resume log app.log
-	ship four
+	add -m one log
+	add -m two log
+	bk-add -E 1 -m three log
+	add -m four log
 	has_ledgers 3
-	is_shipped
+	[ "$(bk-read log | xargs)" = 'one two three four' ]
 }
 
-@test "--resume --match keeps one ledger for each file, also with --multiline" {
+@test "a pattern keeps one ledger for each file, also with --multiline" {
 	mkdir in
 	for i in 1 2 3; do
 		printf 'line %s\n  more\n\n' $i | tee -a in/a >>in/b
 		touch -d "$((10 - i)) minutes ago" in/a in/b
-		add --resume --multiline --match 'in/*' 'log.%f'
-		add --resume --multiline --match 'in/*' 'log.%f'
+		bk-ship --plain -E 1 --multiline 'log.%f' 'in/*'
+		bk-ship --plain -E 1 --multiline 'log.%f' 'in/*'
 	done
 	for name in a b; do
 		has_ledgers 1 log.$name
@@ -67,16 +66,16 @@ is_shipped() {
 	done
 }
 
-@test "a rotation starts a ledger, and --history continues that of the live file" {
+@test "a rotation starts a ledger, and a run after an import continues that of the live file" {
 	echo oldest >app.log.2
 	touch -d '2 days ago' app.log.2
-	ship one --history
-	ship two --history
+	ship one
+	ship two
 	has_ledgers 2
 	echo three >>app.log
 	mv app.log app.log.1
-	ship four --history
-	ship five --history
+	ship four
+	ship five
 	has_ledgers 3
 	bk-read log | cmp - <(cat app.log.2 app.log.1 app.log)
 }
@@ -86,7 +85,7 @@ is_shipped() {
 	add -m piped log
 	ship two
 	echo other >other.log
-	add --resume log other.log
+	bk-ship --plain -E 1 log other.log
 	ship three
 	has_ledgers 5
 	[ "$(bk-read log | xargs)" = 'one piped two other three' ]
@@ -139,7 +138,7 @@ is_shipped() {
 	ship one
 	for signal in TERM KILL; do
 		echo $signal >>app.log
-		start w bk-add -E 1 --reuse-ledger -F log app.log
+		start w bk-ship --plain -E 1 -F log app.log
 		wait_until 60 is_shipped
 		stop w $signal
 		has_ledgers 1

@@ -73,7 +73,7 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 	local time
 	for time in 1000 900 1100 800 1050 750 600; do
 		dated $time >>app.log
-		bk-add --resume --reuse-ledger --line-time log app.log
+		bk-ship --plain --line-time log app.log
 	done
 	[ "$(lags)" = '0 400 2000' ]
 	run -0 bk-ledger show "$(ledgers | sed -n 2p)"
@@ -83,7 +83,7 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 @test "live lines without a time between old lines add only one ledger" {
 	local i
 	dated 0 >app.log
-	start add bk-add -F --line-time log app.log
+	start add bk-ship --plain -F --line-time log app.log
 	for i in {1..6}; do
 		wait_until 60 has_entries $((2 * i - 1))
 		printf 'undated\n%s\n' "$(dated "$i")" >>app.log
@@ -111,7 +111,7 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 	bk-read --merge log | cmp - <(dated {0..4799})
 	[ "$(version)" = 'bkchain 1' ]
 	dated {0..900..3} {1..900..3} {2..900..3} >all
-	bk-add --resume --line-time hosts all
+	bk-add --line-time hosts all
 	bk-read --merge hosts | cmp - <(dated {0..900})
 }
 
@@ -131,7 +131,7 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 
 @test "a follower and a cursor find the late lines after one that is too new" {
 	dated 100 10 60 20 >app.log
-	start add bk-add -F --line-time log app.log
+	start add bk-ship --plain -F --line-time log app.log
 	wait_until 60 has_entries 4
 	[ "$(stored -F -n +0 --until @$((base + 50)) log)" = '10 20' ]
 	dated 110 30 >>app.log
