@@ -212,7 +212,7 @@ try_inetd() {
 		root "echo '$setting' >/etc/bk/ship-dir-app.env"
 		run -1 root 'systemctl restart bk-ship-dir@app'
 	done
-	wait_until 300 root "journalctl -t bk-ship | grep \"'30d'\""
+	wait_until 300 root 'journalctl -t bk-ship | grep "the log name needs %f"'
 }
 
 # cannot_start UNIT...: status names exactly these units.
