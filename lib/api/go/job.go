@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-	"unsafe"
 )
 
 // A Job is one try of a message. Any goroutine may answer it, with one of its methods.
