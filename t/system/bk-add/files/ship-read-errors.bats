@@ -39,3 +39,23 @@ load ../../../lib/shell/rotation
 	[[ $output = *'app.log.1.gz: '*'corrupt or incomplete'* ]]
 	has 3
 }
+
+# unprivileged COMMAND...: runs a command that must obey file modes, even as root.
+unprivileged() {
+	((EUID)) || set -- setpriv '--bounding-set=-dac_override,-dac_read_search' "$@"
+	"$@"
+}
+
+@test "a rotated file that cannot be read is stored by a later run" {
+	echo 1 >"$file"
+	bk-ship log "$file"
+	rotate_to app.log.3 2
+	rotate_to app.log.2 3
+	rotate_to app.log.1 4
+	chmod 0 "$file.2"
+	run -1 unprivileged bk-ship log "$file"
+	[[ $output = *'app.log.2: cannot read'* ]]
+	chmod 600 "$file.2"
+	bk-ship log "$file"
+	[ "$(bk-read log | sort | xargs)" = '1 2 3 4' ]
+}
