@@ -167,7 +167,7 @@ refuses_each_line() {
 	put /var/spool/cron/crontabs/joe.doe "${job/root /}"
 	put /var/spool/cron/ann '@reboot bk-add -F log file'
 	put /etc/inetd.conf $'5140\tstream\ttcp\twait\tnobody\t/usr/bin/bk-add\tlogs --listen - log' \
-	    '5141 stream tcp wait nobody /usr/sbin/tcpd /usr/bin/bk-add --listen - log'
+	    '5141 stream tcp wait nobody /usr/libexec/tcpd /usr/bin/bk-add --listen - log'
 	set -- /etc/crontab:1 /var/spool/cron/{crontabs/joe.doe,ann}:1 /etc/inetd.conf:{1,2}
 	refuses "$@"
 	put /usr/sbin/crond
