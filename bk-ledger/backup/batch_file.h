@@ -61,10 +61,11 @@ struct batch_input {
 
 void batch_input_open(struct batch_input *in, const struct directory *dir,
     const char *path);
-/* Open a file that may be damaged. Reading then skips the damaged batches; see
- * batch_map.h. Only other errors are failures. */
+/* Open the damaged file of a closed ledger. Reading then skips the damaged batches, and
+ * may block; see batch_map.h. Only other errors are failures. */
 void batch_input_open_damaged(struct batch_input *in,
-    const struct directory *dir, const char *path);
+    const struct directory *dir, const char *path, struct bk_env *env,
+    int64_t id, const struct bk_ledger_meta *m);
 /* Read the next batch and verify its checksum. Return false at the end of the file, and
  * after a failure. */
 bool batch_input_next(struct batch_input *in);

@@ -1,24 +1,15 @@
-/* batch_map.c - lists all possible batch headers in one pass, and follows their sizes. */
+/* batch_map.c - decides which runs of batches belong to a damaged file. */
 #include "bk-ledger/backup/batch_map.h"
 
-#include "base/array.h"
-#include "base/os/blocking.h"
-#include "wire/bookie/batch.h"
+#include "bk-ledger/backup/batch_scan.h"
+
+#include "client/core/lost.h"
+#include "client/ledger/ledger_times.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-
-/* The file is read in units of this size, so that a bad sector costs only one unit. */
-#define BLOCK 4096
-
-struct batch_place {
-	off_t offset, end;
-	int64_t ledger_id, first, last;
-	/* The sizes from here on lead exactly to the end of the file. */
-	bool reaches_end;
-};
 
 bool
 batch_map_is_damage(int error)
@@ -26,146 +17,172 @@ batch_map_is_damage(int error)
 	return (error == EIO || error == EBADMSG || error == EUCLEAN);
 }
 
-/* An unreadable block reads as zeros. Return 0, or -1 after another error. */
-static int
-read_block(FILE *file, off_t offset, uint8_t block[BLOCK])
+static bool
+fit_into_one_batch(const struct batch_run *a, const struct batch_run *b)
 {
-	bool has_failed;
-
-	memset(block, 0, BLOCK);
-	clearerr(file);
-	bk_blocking_begin();
-	has_failed = fseeko(file, offset, SEEK_SET) == -1 ||
-	    (fread(block, 1, BLOCK, file) < BLOCK && ferror(file));
-	bk_blocking_end();
-	return (has_failed && !batch_map_is_damage(errno) ? -1 : 0);
+	return (
+	    MAX(a->end, b->end) - MIN(a->start, b->start) < (off_t)BATCH_MAX);
 }
 
-static int
-add_if_header(struct batch_map *m, const uint8_t *bytes, off_t offset)
+static bool
+is_certain(const struct batch_map *m, const struct batch_run *r)
 {
-	/* Only the header is examined, but the whole batch must fit into the file. */
-	struct bk_bytes rest = {bytes, (size_t)MIN(m->end - offset, INT32_MAX)};
-	struct bk_batch_header h;
+	bool ends_ledger = r->last.id == m->meta->last_entry &&
+	    r->last.length == m->meta->length;
 
-	if (!bk_batch_peek(rest, &h))
-		return (0);
-	if (BK_ARRAY_GROW(m->places, m->n) != 0)
-		return (-1);
-	m->places[m->n++] = (struct batch_place){offset, offset + h.size,
-	    h.ledger_id, h.first, h.last, false};
-	return (0);
+	return (r->start == FIRST_BATCH || (r->end == m->end && ends_ledger) ||
+	    !fit_into_one_batch(r, r));
 }
 
-static int
-list_places(struct batch_map *m, FILE *file, off_t from)
+static bool
+is_within(const struct bk_ledger_times *t, int64_t time_ms)
 {
-	uint8_t blocks[2 * BLOCK];
+	return (time_ms == BK_TIME_UNKNOWN ||
+	    (time_ms >= t->min_ms && time_ms <= t->max_ms));
+}
 
-	if (read_block(file, from - from % BLOCK, blocks + BLOCK) == -1)
-		return (-1);
-	for (off_t at = from; at < m->end; at++) {
-		if (at == from || at % BLOCK == 0) {
-			memcpy(blocks, blocks + BLOCK, BLOCK);
-			if (read_block(file, at - at % BLOCK + BLOCK,
-				blocks + BLOCK) == -1)
-				return (-1);
+/* `earlier` is the last certain run before `r`. */
+static bool
+fits_ledger(const struct bk_ledger_meta *m, const struct batch_run *earlier,
+    const struct batch_run *r)
+{
+	bool predates_ledger = m->has_ctime && !bk_ledger_has_line_times(m) &&
+	    r->last.time_ms != BK_TIME_UNKNOWN && r->last.time_ms < m->ctime_ms;
+	struct bk_ledger_times t;
+
+	if (r->last.id > m->last_entry ||
+	    (r->last.length > m->length && !bk_lost_length_is_unknown(m)) ||
+	    !batch_run_fits_before(earlier, r, m))
+		return (false);
+	if (bk_ledger_times_get(m, &t))
+		return (is_within(&t, r->first.time_ms) &&
+		    is_within(&t, r->last.time_ms));
+	/* A writer's clock can be set back, so an earlier entry is the better bound. */
+	return (earlier->last.id >= 0 || !predates_ledger);
+}
+
+/* Drop the runs within damaged batches, and return the number of the others. */
+static size_t
+drop_contained(struct batch_run *runs, size_t n)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (runs[i].end > runs[i].container_end)
+			runs[kept++] = runs[i];
+	return (kept);
+}
+
+static void
+compare_with_certain(const struct batch_map *m, struct batch_run *runs,
+    size_t n)
+{
+	const struct batch_run *earlier = runs, *later = NULL;
+
+	for (struct batch_run *r = runs; r < runs + n; r++)
+		if (is_certain(m, r)) {
+			r->verdict = RUN_CERTAIN;
+			earlier = r;
+		} else if (!fits_ledger(m->meta, earlier, r)) {
+			r->verdict = RUN_FOREIGN;
 		}
-		if (add_if_header(m, blocks + at % BLOCK, at) == -1)
-			return (-1);
+	for (struct batch_run *r = runs + n - 1; r > runs; r--)
+		if (r->verdict == RUN_CERTAIN)
+			later = r;
+		else if (later != NULL &&
+		    !batch_run_fits_before(r, later, m->meta))
+			r->verdict = RUN_FOREIGN;
+}
+
+/* Nothing shows which of two plausible runs is foreign if they contradict each other. */
+static void
+compare_neighbours(const struct batch_map *m, struct batch_run *runs, size_t n)
+{
+	struct batch_run *previous = NULL;
+
+	for (struct batch_run *r = runs; r < runs + n; r++) {
+		if (r->verdict != RUN_PLAUSIBLE)
+			continue;
+		if (previous != NULL &&
+		    !batch_run_fits_before(previous, r, m->meta))
+			previous->verdict = r->verdict = RUN_FOREIGN;
+		previous = r;
 	}
-	return (0);
+}
+
+/* Suspect the runs that could belong to the same embedded file as a foreign run. */
+static void
+suspect_relatives(struct batch_run *runs, size_t n, bool is_forward)
+{
+	const struct batch_run *foreign = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		struct batch_run *r = &runs[is_forward ? i : n - 1 - i];
+		bool is_related = foreign != NULL &&
+		    fit_into_one_batch(foreign, r) &&
+		    (is_forward ? batch_run_may_precede(r - 1, r) :
+				  batch_run_may_precede(r, r + 1));
+
+		if (r->verdict == RUN_FOREIGN)
+			foreign = r;
+		else if (r->verdict != RUN_CERTAIN && is_related)
+			r->verdict = RUN_SUSPECT;
+		else
+			foreign = NULL;
+	}
+}
+
+static void
+keep_own_batches(struct batch_map *m, const struct batch_run *runs, size_t n)
+{
+	size_t kept = 0, i = 0;
+
+	for (const struct batch_run *r = runs; r < runs + n; r++) {
+		bool is_own =
+		    r->verdict == RUN_CERTAIN || r->verdict == RUN_PLAUSIBLE;
+
+		for (; i < m->n && m->offsets[i] < r->end; i++)
+			if (is_own && m->offsets[i] >= r->start)
+				m->offsets[kept++] = m->offsets[i];
+	}
+	m->n = kept;
 }
 
 static int
-compare_offset(const void *key, const void *item)
+build(struct batch_map *m, FILE *file)
 {
-	off_t a = *(const off_t *)key;
-	off_t b = ((const struct batch_place *)item)->offset;
-
-	return ((a > b) - (a < b));
-}
-
-static const struct batch_place *
-find(const struct batch_map *m, off_t offset)
-{
-	if (m->n == 0)
-		return (NULL);
-	return (bsearch(&offset, m->places, m->n, sizeof(*m->places),
-	    compare_offset));
-}
-
-/* Return the batch to which the size of `p` leads, if it has later entries of that ledger. */
-static const struct batch_place *
-successor(const struct batch_map *m, const struct batch_place *p)
-{
-	const struct batch_place *next = p != NULL ? find(m, p->end) : NULL;
-
-	if (next == NULL || next->ledger_id != p->ledger_id)
-		return (NULL);
-	return (next->first > p->last ? next : NULL);
-}
-
-static int
-build(struct batch_map *m, FILE *file, off_t from)
-{
+	struct batch_run *runs;
 	struct stat st;
+	size_t n;
+	int result;
 
 	if (fstat(fileno(file), &st) == -1)
 		return (-1);
 	m->end = st.st_size;
-	if (list_places(m, file, from) == -1)
-		return (-1);
-	for (size_t i = m->n; i-- > 0;) {
-		struct batch_place *p = &m->places[i];
-		const struct batch_place *next = successor(m, p);
-
-		p->reaches_end =
-		    p->end == m->end || (next != NULL && next->reaches_end);
+	if ((result = batch_scan(m, file, &runs, &n)) == 0) {
+		n = drop_contained(runs, n);
+		compare_with_certain(m, runs, n);
+		compare_neighbours(m, runs, n);
+		suspect_relatives(runs, n, true);
+		suspect_relatives(runs, n, false);
+		keep_own_batches(m, runs, n);
 	}
-	return (0);
-}
-
-/* Return the first batch after `offset` whose sizes lead to the end of the file, or NULL. */
-static const struct batch_place *
-first_reaching_end(struct batch_map *m, off_t offset)
-{
-	for (; m->passed < m->n; m->passed++) {
-		const struct batch_place *p = &m->places[m->passed];
-
-		if (p->offset > offset && p->reaches_end)
-			return (p);
-	}
-	return (NULL);
-}
-
-static bool
-continues(const struct batch_place *p, const struct batch_place *next)
-{
-	return (next != NULL && next->first - 1 == p->last);
+	free(runs);
+	return (result);
 }
 
 off_t
 batch_map_next(struct batch_map *m, FILE *file, off_t damaged)
 {
-	const struct batch_place *p, *found;
-
-	if (m->end == 0 && build(m, file, damaged) == -1)
+	if (m->end == 0 && build(m, file) == -1)
 		return (-1);
-	p = find(m, damaged);
-	if (p != NULL && p->reaches_end)
-		return (p->end);
-	found = first_reaching_end(m, damaged);
-	/* The damaged batch's own size leads to the very next entry, and the search has found
-	 * no other place for that entry. The size is then intact, and the way to the end of the
-	 * file is broken by further damage. */
-	if (continues(p, successor(m, p)) && !continues(p, found))
-		return (p->end);
-	return (found != NULL ? found->offset : m->end);
+	while (m->passed < m->n && m->offsets[m->passed] <= damaged)
+		m->passed++;
+	return (m->passed < m->n ? m->offsets[m->passed] : m->end);
 }
 
 void
 batch_map_fini(struct batch_map *m)
 {
-	free(m->places);
+	free(m->offsets);
 }

@@ -115,6 +115,32 @@ zero_block_at() {
 	[ $((100000 - lost)) -eq "$(intact_entries)" ]
 }
 
+@test "several zeroed blocks and a truncated end cost only their batches, in every kind of log" {
+	local options offset
+	bk-ledger keygen key
+	single_copy_cluster
+	for options in '' '--digest hmac' '--seal key' --line-time; do
+		replace_cluster 1
+		rm -rf saved
+		# shellcheck disable=SC2086 # a list of options
+		awk 'BEGIN { for (i = 0; i < 100000; i++)
+		    printf "2020-01-01T00:%02d:%02dZ %d\n", i / 2000, rand() * 60, i }' |
+		    bk-add $options bad
+		bk-ledger backup saved
+		file=$(stat -c "%s %n" saved/ledgers/* | sort -n | sed -n '$s/.* //p')
+		cp "$file" intact
+		for offset in 12 $(batch_offsets | shuffled | head -n 3); do
+			zero_block_at "$offset"
+		done
+		truncate -s -5000 "$file"
+		replace_cluster 1
+		run -1 bk-ledger restore --lose-entries saved
+		offset=${file%.bk}
+		(($(intact_entries) > 0))
+		[[ $output = *"log bad: $((${offset##*-} - $(intact_entries))) entries are recorded"* ]]
+	done
+}
+
 @test "a backup file inside an entry is not mistaken for batches of the ledger" {
 	local offsets n
 	single_copy_cluster
@@ -237,4 +263,12 @@ zero_block_at() {
 		fi
 	done
 	[ $interrupted -ge 3 ]
+}
+
+# bats test_tags=quick
+@test "bk-backup.service has no writable directory whose files vanish" {
+	local unit=$top/bk-ledger/etc/bk-backup.service
+	run -1 grep -E '^(PrivateTmp|DynamicUser|TemporaryFileSystem|ProtectHome=tmpfs)' "$unit"
+	grep -x ProtectSystem=strict "$unit"
+	grep -x ReadOnlyPaths=-/dev/shm "$unit"
 }
