@@ -94,23 +94,31 @@ may_bypass_lock(const struct ledger_repair *r)
 	    strstr(owner, LEDGER_REPAIR_PID) == NULL);
 }
 
+/* It is not an error if the ledger has no mark. */
+static enum bk_status
+read_mark(struct ledger_repair *r)
+{
+	struct bk_mark mark;
+	enum bk_status status =
+	    bk_underrep_read(r->c->tree, r->ledger_id, &mark);
+
+	r->marked = status == BK_OK;
+	r->mark_version = mark.version;
+	r->is_marked_for_others = r->marked &&
+	    !ledger_repair_lists_only_avoided(r, mark.missing, mark.nmissing);
+	bk_mark_fini(&mark);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
 static enum bk_status
 take_lock(struct ledger_repair *r)
 {
 	const struct bk_tree *tree = r->c->tree;
 	enum bk_status status;
-	struct bk_mark mark;
 	int64_t left;
 
 	do {
-		status = bk_underrep_read(tree, r->ledger_id, &mark);
-		r->marked = status == BK_OK;
-		r->mark_version = mark.version;
-		r->is_marked_for_others = r->marked &&
-		    !ledger_repair_lists_only_avoided(r, mark.missing,
-			mark.nmissing);
-		bk_mark_fini(&mark);
-		if (status != BK_OK && status != BK_ENONODE)
+		if ((status = read_mark(r)) != BK_OK)
 			return (status);
 		status = bk_underrep_lock(tree, r->ledger_id, r->options.who);
 		r->locked = status == BK_OK;
@@ -462,6 +470,21 @@ repair_and_unmark(struct ledger_repair *r)
 	return (status == BK_EVERSION ? BK_OK : status);
 }
 
+/* A mark that was set during the repair may describe the very fault that the repair has
+ * removed. Only a check that begins after the mark was read can tell. */
+static enum bk_status
+settle_new_mark(struct ledger_repair *r)
+{
+	bool had_fault =
+	    r->rounds > 0 || r->writer_notified || r->result->copied > 0;
+
+	if (!had_fault || r->has_ended || read_mark(r) != BK_OK || !r->marked)
+		return (BK_OK);
+	r->refilled = -1;
+	r->rounds = 0;
+	return (repair_and_unmark(r));
+}
+
 enum bk_status
 ledger_repair_run(struct bk_client *c, int64_t ledger_id,
     const struct ledger_repair_options *options,
@@ -480,8 +503,9 @@ ledger_repair_run(struct bk_client *c, int64_t ledger_id,
 
 	bk_client_defaults(c);
 	*result = (struct ledger_repair_result){.entry = -1, .running = &r};
-	if ((status = take_lock(&r)) == BK_OK)
-		status = repair_and_unmark(&r);
+	if ((status = take_lock(&r)) == BK_OK &&
+	    (status = repair_and_unmark(&r)) == BK_OK)
+		status = settle_new_mark(&r);
 	/* After a failure, the lock ends with the session. */
 	if (r.locked)
 		(void)bk_underrep_unlock(c->tree, ledger_id);

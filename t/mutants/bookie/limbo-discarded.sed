@@ -3,4 +3,4 @@
 # test: t/unit/bookie/cluster/loss_rules.c
 # case: a ledger leaves limbo only if it is closed and complete
 # expect: a freed surplus copy stays
-/^check_ledger(/,/^}/s/!is_discarded(c, id, &m)/true/
+/^examine_ledger(/,/^}/s/!is_discarded(c, id, &m)/true/

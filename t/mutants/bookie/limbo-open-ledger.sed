@@ -3,4 +3,4 @@
 # test: t/unit/bookie/cluster/loss_rules.c
 # case: a ledger leaves limbo only if it is closed and complete
 # expect: an open ledger stays
-/^check_ledger(/,/^}/s/&& m\.state == BK_LEDGER_CLOSED//
+/^examine_ledger(/,/^}/s/&& m\.state == BK_LEDGER_CLOSED//

@@ -135,6 +135,58 @@ test_limbo_end(void)
 	world_fini(&w);
 }
 
+static bool
+is_marked(int64_t id)
+{
+	struct bk_mark mark;
+	enum bk_status status = bk_underrep_read(&w.other, id, &mark);
+
+	bk_mark_fini(&mark);
+	return (status == BK_OK);
+}
+
+/* Make the bookie repeat its first attempt to mark a ledger until FIRST has an entry. */
+static struct mem_plan
+delay_marks(void *is_marking, const struct mem_call *call)
+{
+	if (strcmp(call->op, "create") != 0 ||
+	    strstr(call->path, "/urL") == NULL ||
+	    state_of(FIRST).last_entry >= 0)
+		return ((struct mem_plan){0});
+	*(bool *)is_marking = true;
+	return (
+	    (struct mem_plan){.refuse = BK_EVERSION, .response_delay = BK_MS});
+}
+
+static void
+test_stale_mark(void)
+{
+	static const int64_t ids[] = {FIRST, SECOND};
+	int64_t deadline = bk_clock_now() + LIMIT;
+	struct limbo_repair *repair;
+	bool is_marking = false;
+
+	tap_case(
+	    "a bookie withdraws its mark only if a repair has overtaken it");
+	world_init(&w);
+	put_closed_ledger(&w.other, FIRST, THIS_BOOKIE, NULL);
+	put_closed_ledger(&w.other, SECOND, THIS_BOOKIE, NULL);
+	is_int(store_limbo_begin(w.f.store, ids, 2), 0, "limbo begins");
+	mem_store_plan(w.meta, delay_marks, &is_marking);
+	repair = limbo_repair_new(&(struct limbo_repair_config){.tree = &w.tree,
+	    .store = w.f.store,
+	    .bookie_id = THIS_BOOKIE});
+	ok(bk_loop_run_until(w.f.loop, &is_marking, deadline),
+	    "an entry is missing");
+	require(st_recovery_add(&w.f, FIRST, 0));
+	while (limbo_repair_is_busy(repair) && bk_clock_now() < deadline)
+		st_run_for(&w.f, BK_MS);
+	limbo_repair_free(repair);
+	ok(!is_marked(FIRST), "the repaired ledger has no mark");
+	ok(is_marked(SECOND), "the incomplete ledger keeps its mark");
+	world_fini(&w);
+}
+
 static struct mem_plan
 refuse_generation(void *arg, const struct mem_call *call)
 {
@@ -281,6 +333,7 @@ int
 main(void)
 {
 	test_limbo_end();
+	test_stale_mark();
 	test_unknown_loss();
 	test_new_disk();
 	test_id_counter();

@@ -306,6 +306,35 @@ is_marked(void)
 	return (status == BK_OK);
 }
 
+/* Mark the ledger at the repair's second sync, which follows the copying. */
+static struct mem_plan
+mark_after_copying(void *nsyncs, const struct mem_call *call)
+{
+	char path[BK_PATH_MAX + 1];
+
+	if (strcmp(call->op, "sync") == 0 && ++*(int *)nsyncs == 2) {
+		bk_mark_path(&repairer->tree, w.a.ledger_id, BK_MARK_LEVELS + 1,
+		    path);
+		mem_put(w.c->store, path, "");
+	}
+	return ((struct mem_plan){0});
+}
+
+static void
+test_stale_mark(void)
+{
+	int nsyncs = 0;
+
+	tap_case("a repair removes a mark that was set while it copied");
+	begin_closed(2, 2);
+	drop_entry(0);
+	mem_store_plan(w.c->store, mark_after_copying, &nsyncs);
+	is_int(repair(false), BK_OK, "the repair succeeds");
+	ok(!is_marked(), "the mark is gone");
+	ok(nsyncs > 2, "a further check has followed the mark");
+	end(&w, "stale mark");
+}
+
 static void
 test_new_mark(void)
 {
@@ -413,6 +442,7 @@ main(void)
 	test_corrupt_source(true);
 	test_forwarded_batch();
 	test_new_mark();
+	test_stale_mark();
 	test_move();
 	test_sync();
 	return (tap_done());
