@@ -48,5 +48,8 @@ int named_log_report_locked(const char *name, const char *lock_owner);
 /* Check that a named log exists and has no running writer. Report a failure,
  * and return an exit status. */
 int named_log_check_unlocked(struct bk_runtime *s, const char *name);
+/* Like named_log_check_unlocked(), for a log whose metadata has been read. */
+int named_log_check_chain_unlocked(struct bk_runtime *s, const char *name,
+    const struct bk_chain *chain);
 
 #endif

@@ -23,9 +23,9 @@ amount_add(struct amount *a, struct bk_runtime *s, int64_t ledger_id)
 	size = ledger_size_of(ledger_id, &m);
 	bk_ledger_meta_fini(&m);
 	/* After one failure, do not wait for the bookies again. */
-	if (size.is_open && !a->is_partial)
-		a->is_partial = s->registry == NULL ||
-		    ledger_size_measure(s, &size) != BK_OK;
+	if (size.is_open && !a->is_partial &&
+	    (s->registry == NULL || ledger_size_measure(s, &size) != BK_OK))
+		a->is_partial = true;
 	a->entries += size.entries;
 	a->bytes += size.length;
 }

@@ -5,6 +5,7 @@
 #include "client/name/named_log.h"
 #include "client/name/retention/log_remains.h"
 #include "config/opt/opt.h"
+#include "connect/overlap.h"
 
 #include <ctype.h>
 #include <sysexits.h>
@@ -67,19 +68,58 @@ bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
 	    t->text));
 }
 
+struct calls {
+	struct bk_runtime *s;
+	char *const *operands;
+	int n;
+	bk_operand_fn *fn;
+};
+
+static int
+call(void *arg, int i)
+{
+	const struct calls *c = arg;
+	struct bk_operand t = bk_operand_require(c->operands[i]);
+
+	t.nlater = c->n - 1 - i;
+	return (c->fn(c->s, &t));
+}
+
+static int
+call_in_turn(int n, bk_overlap_fn *fn, void *arg)
+{
+	int status = EX_OK, code;
+
+	for (int i = 0; i < n; i++)
+		if ((code = fn(arg, i)) != EX_OK)
+			status = code;
+	return (status);
+}
+
 int
 bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *fn)
 {
-	int status = EX_OK;
+	return (call_in_turn(n, call, &(struct calls){s, operands, n, fn}));
+}
 
-	for (int i = 0; i < n; i++) {
-		struct bk_operand t = bk_operand_require(operands[i]);
-		int code = fn(s, &t);
+/* Without a cluster, there is no event loop, and nothing to wait for. */
+static int
+overlap(const struct calls *c, bk_overlap_fn *fn, void *arg)
+{
+	if (c->s == NULL)
+		return (call_in_turn(c->n, fn, arg));
+	return (bk_overlap(c->s->env, (const char *const *)c->operands, c->n,
+	    fn, arg));
+}
 
-		status = code != EX_OK ? code : status;
-	}
-	return (status);
+int
+bk_operands_overlap(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *fn)
+{
+	struct calls c = {s, operands, n, fn};
+
+	return (overlap(&c, call, &c));
 }
 
 static void
@@ -96,6 +136,16 @@ bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *check)
 {
 	int status = bk_operands_apply(s, operands, n, check);
+
+	if (status != EX_OK)
+		report_refusal(n);
+	return (status);
+}
+
+int
+bk_operands_check_exist(struct bk_runtime *s, char *const *operands, int n)
+{
+	int status = bk_operands_overlap(s, operands, n, bk_operand_exists);
 
 	if (status != EX_OK)
 		report_refusal(n);
@@ -132,25 +182,40 @@ bk_operands_check_misplaced(struct bk_runtime *s, char *const *operands, int n)
 	return (EX_OK);
 }
 
+struct selection {
+	struct calls checks;
+	char **operands; /* The first `n` have passed the check. */
+	int n;
+};
+
+/* Return the exit status of a failure that stops the removal, or 0. */
+static int
+select_operand(void *arg, int i)
+{
+	struct selection *chosen = arg;
+	char *text = chosen->operands[i];
+	struct bk_operand t = bk_operand_require(text);
+	int code = call(&chosen->checks, i);
+
+	if (code == EX_NOINPUT && can_skip(chosen->checks.s, &t))
+		return (EX_OK);
+	if (code != EX_OK)
+		return (code);
+	bk_overlap_await_turn();
+	chosen->operands[i] = chosen->operands[chosen->n];
+	chosen->operands[chosen->n++] = text;
+	return (EX_OK);
+}
+
 int
 bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
     bk_operand_fn *check)
 {
-	int refusal = EX_OK, given = *n;
+	struct selection chosen = {{s, operands, *n, check}, operands, 0};
+	int given = *n,
+	    refusal = overlap(&chosen.checks, select_operand, &chosen);
 
-	*n = 0;
-	for (int i = 0; i < given; i++) {
-		char *text = operands[i];
-		struct bk_operand t = bk_operand_require(text);
-		int code = check(s, &t);
-
-		if (code == EX_OK) {
-			operands[i] = operands[*n];
-			operands[(*n)++] = text;
-		} else if (code != EX_NOINPUT || !can_skip(s, &t)) {
-			refusal = code;
-		}
-	}
+	*n = chosen.n;
 	if (refusal == EX_OK)
 		return (*n < given ? EX_NOINPUT : EX_OK);
 	*n = 0;

@@ -14,6 +14,7 @@ struct bk_operand {
 	const char *text; /* The operand as typed. */
 	bool is_name;
 	int64_t ledger_id; /* Used only if is_name is false. */
+	int nlater; /* The number of later operands, if a loop below passes this one. */
 };
 
 /* Return false if text is neither a ledger id nor a valid log name. */
@@ -33,17 +34,22 @@ bk_operand_fn bk_operand_exists;
  * failure, or 0. */
 int bk_operands_apply(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *fn);
+/* Like bk_operands_apply(), but overlap the calls as overlap.h describes. */
+int bk_operands_overlap(struct bk_runtime *s, char *const *operands, int n,
+    bk_operand_fn *fn);
 /* Like bk_operands_apply(), for a function that changes nothing. After a
  * failure, also report that the other operands were left unchanged. */
 int bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *check);
+/* Like bk_operands_check() with bk_operand_exists(), but overlap the requests. */
+int bk_operands_check_exist(struct bk_runtime *s, char *const *operands, int n);
 /* Report an error and return EX_USAGE if a removal would skip an operand of the command
  * line that looks like an option or a limit. Otherwise return 0. */
 int bk_operands_check_misplaced(struct bk_runtime *s, char *const *operands,
     int n);
-/* Like bk_operands_check(), for a removal. Move the operands to be removed to
- * the front, and set *n to their number. A missing operand is left out and makes
- * the result EX_NOINPUT. Any other failure sets *n to 0. */
+/* Like bk_operands_check(), for a removal, and with overlapping calls. Move the
+ * operands to be removed to the front, and set *n to their number. A missing operand is
+ * left out and makes the result EX_NOINPUT. Any other failure sets *n to 0. */
 int bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
     bk_operand_fn *check);
 

@@ -56,6 +56,8 @@ void bk_fiber_cancel(struct bk_fiber **handle);
 void bk_fiber_cancel_all(struct bk_env *env);
 /* Return whether the caller runs in a fiber that has been cancelled. */
 bool bk_fiber_cancelled(void);
+/* Return the calling fiber, or NULL outside a fiber. */
+struct bk_fiber *bk_fiber_self(void);
 /* Return the env of the calling fiber, or NULL outside a fiber. */
 struct bk_env *bk_fiber_env(void);
 
