@@ -8,16 +8,16 @@ aged_logs=300
 # ship_days FOLDER LEDGERS: stores logs with a ledger for each day. Two of a day's three
 # lines are out of order, and today's ledger is parked.
 ship_days() {
-	local file ship=(one_copy bk-add --resume --line-time --match "$dir/$1/*")
+	local file ship=(one_copy bk-ship --plain --line-time)
 	mkdir "$dir/$1"
 	perl -MPOSIX -e 'for $day (reverse 1 .. shift) {
 	    print strftime("%FT%T", gmtime($^T - $day * 86400)), ".${_}Z work\n"
 		for 100, 203, 200 }' $(($2 - 1)) >"$dir/days"
 	for ((file = 0; file < aged_logs; file++)); do cp "$dir/days" "$dir/$1/$file"; done
-	"${ship[@]}" --roll-size 80B "$1.%f" || die "bk-add"
+	"${ship[@]}" --roll-size 80B "$1.%f" "$dir/$1/*" || die "bk-ship"
 	"$bin/bk-ledger" set -qy --roll-size 0 --match "$1.*" || die "bk-ledger set"
 	date -u '+%FT%T.000Z recent' | tee -a "$dir/$1"/* >/dev/null
-	"${ship[@]}" --reuse-ledger "$1.%f" || die "bk-add"
+	"${ship[@]}" "$1.%f" "$dir/$1/*" || die "bk-ship"
 }
 
 zookeeper_received() {

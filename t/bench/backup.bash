@@ -16,7 +16,7 @@ renew_backup_cluster() {
 add_large_log() { "$bin/bk-add" "${backup_quorums[@]}" log.all "$dir/input"; }
 
 add_small_logs() {
-	"$bin/bk-add" "${backup_quorums[@]}" --resume --match "$dir/parts/*" 'log.%f'
+	"$bin/bk-ship" --plain "${backup_quorums[@]}" 'log.%f' "$dir/parts/*"
 }
 
 # backup_cost backup|restore: prints the ms, the kB read and the peak MB of the command.
@@ -32,15 +32,16 @@ one_copy_kb() {
 # Adds the file "more" twice: to a ledger that is closed, and to one that stays open.
 add_closed_and_open() {
 	"$bin/bk-add" "${backup_quorums[@]}" closed "$dir/more" || die "bk-add"
-	"$bin/bk-add" "${backup_quorums[@]}" -F open "$dir/more" 2>"$dir/shipper.log" &
+	"$bin/bk-ship" --plain "${backup_quorums[@]}" -F open "$dir/more" \
+	    2>"$dir/shipper.log" &
 	pids+=($!)
 	until prints "$dir/more" "$bin/bk-read" open 2>/dev/null; do
-		kill -0 "${pids[-1]}" || die "bk-add -F"
+		kill -0 "${pids[-1]}" || die "bk-ship -F"
 		sleep 0.5
 	done
 }
 
-# backup_round DESCRIPTION ADD_FUNCTION
+# backup_round DESCRIPTION ADD_FUNCTION PROGRAM
 backup_round() {
 	local add_ms copy_kb allowed_mb ms kb mb
 	rm -rf "$dir/backups"
@@ -50,12 +51,12 @@ backup_round() {
 	allowed_mb=$("$bin/bk-ledger" list | awk 'END {print 100 + NR * 0.004}')
 	sync
 	read -r ms kb mb < <(backup_cost backup)
-	compare "ms, first backup, $1" bk-add "$ms" "$add_ms" "<= 2"
+	compare "ms, first backup, $1" "$3" "$ms" "$add_ms" "<= 2"
 	compare "MB resident, backup, $1" "allowed" "$mb" "$allowed_mb" "<= 1"
 	compare "kB of the backup, $1" "one copy" \
 	    "$(du -s -B1000 "$dir/backups" | cut -f1)" "$copy_kb" "<= 1.2"
 
-	# The restore gets only the data that the timed bk-add has stored.
+	# The restore gets only the data that the timed program has stored.
 	cp -a "$dir/backups" "$dir/first"
 	add_closed_and_open
 	read -r ms kb mb < <(backup_cost backup)
@@ -66,7 +67,7 @@ backup_round() {
 
 	renew_backup_cluster
 	read -r ms kb mb < <(backup_cost restore)
-	compare "ms, restore, $1" bk-add "$ms" "$add_ms" "<= 2"
+	compare "ms, restore, $1" "$3" "$ms" "$add_ms" "<= 2"
 	compare "MB resident, restore, $1" "allowed" "$mb" "$allowed_mb" "<= 1"
 	prints "$dir/input" "$bin/bk-read" -o '%s\n' --match 'log.*' || die "read-back"
 }
@@ -78,6 +79,6 @@ measure_backup() {
 	head -n $((access_lines / 10)) "$dir/input" >"$dir/more"
 	mkdir "$dir/parts"
 	split -d -a 3 -n "l/$backup_logs" "$dir/input" "$dir/parts/p" || die "split"
-	while next_round 3; do backup_round "1 log" add_large_log; done
-	while next_round 3; do backup_round "$backup_logs logs" add_small_logs; done
+	while next_round 3; do backup_round "1 log" add_large_log bk-add; done
+	while next_round 3; do backup_round "$backup_logs logs" add_small_logs bk-ship; done
 }

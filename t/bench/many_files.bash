@@ -13,22 +13,24 @@ append_lines() {
 
 await_appended() {
 	until (($(stat -c %s "$dir/stored") == appended)); do
-		kill -0 "$pid" || die "bk-add"
+		kill -0 "$pid" || die "the shipper has exited"
 		sleep 0.2
 	done
 }
 
-# follow_many PROGRAMS: starts that folder's bk-add on a new cluster and new files, and
+# follow_many PROGRAMS: starts that folder's shipper on a new cluster and new files, and
 # waits until it has stored them. Sets $pid.
 follow_many() {
+	local ship=("$1/bk-ship" --plain 'm.%f' "$dir/logs/*.log")
+	# The reference release has no bk-ship.
+	[ -x "$1/bk-ship" ] || ship=("$1/bk-add" --match "$dir/logs/*.log" 'm.%f')
 	reset_servers
 	mkdir "$dir/logs"
 	appended=0
 	append_lines
 	bin=$1 start_bookie b1
 	: >"$dir/stored"
-	"$1/bk-add" --cluster "local:$dir/store" -E 1 -F -o . --match "$dir/logs/*.log" 'm.%f' \
-	    >"$dir/stored" &
+	"${ship[0]}" --cluster "local:$dir/store" -E 1 -F -o . "${ship[@]:1}" >"$dir/stored" &
 	pids+=("$((pid = $!))")
 	await_appended
 }

@@ -122,7 +122,8 @@ print_method() {
 	bk-ship stores one new line of a file, in a log with a fixed name or, as in the README's
 	cron line, with %f. The README's --find searches 36 MB in 30 logs with three copies, whose
 	last 100 lines have no index. callgrind counts the instructions of bk-add for one line,
-	with the embedded store and one copy.
+	with the embedded store and one copy. "many_logs" counts in the same way for 30 logs of
+	50 lines each, which need no index and no truncation.
 
 	"link10" and "link2" put a router with a queue of 100 ms between the commands and a
 	cluster with ZooKeeper and four bookies. socat moves the same random data, and counts

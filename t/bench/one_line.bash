@@ -64,13 +64,18 @@ round_trip_rows() {
 	echo line >"$dir/growing"
 	unhindered bk-add -m line single
 	unhindered bk-add -m line lines
-	unhindered bk-add --resume shipped "$dir/growing"
+	unhindered bk-ship --plain shipped "$dir/growing"
+	echo line >"$dir/old-growing"
+	bin=$old unhindered bk-add --resume old-shipped "$dir/old-growing"
 	unhindered bk-ship app "$dir/growing"
 	unhindered bk-ship 'web.%h.%f' "$dir/grow*"
 	unhindered hub-sub --cluster "$hubs" -s s -c 0 topic
 	while next_round 3; do
 		one_line_rows bk-add 11 bk-add -m line lines
-		one_line_rows "bk-add --resume" 13 bk-add --resume shipped "$dir/growing"
+		ship_row "bk-ship --plain" 13 --plain shipped "$dir/growing"
+		echo line >>"$dir/old-growing"
+		report "round trips, bk-add --resume of 0.4.0" \
+		    "$(count_trips "$old/bk-add" --resume old-shipped "$dir/old-growing")"
 		ship_row bk-ship 22 app "$dir/growing"
 		ship_row "bk-ship with %f" 35 'web.%h.%f' "$dir/grow*"
 		one_line_rows bk-read 7 bk-read single
