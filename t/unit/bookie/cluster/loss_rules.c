@@ -11,8 +11,16 @@
 #include "bk-bookied/cluster/history/reused_ids.h"
 #include "bk-bookied/cluster/limbo/limbo_repair.h"
 #include "bk-bookied/cluster/limbo/limbo_search.h"
+#include "client/name/named_log.h"
+#include "meta/ledger/tree.h"
 #include "t/lib/fixtures/gc_world.h"
 #include "t/lib/tap.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+/* A time after the creation of the nodes of world_init(). */
+#define DATES_FROM INT64_C(1000000000000)
 
 enum { FIRST = 100, SECOND, THIRD };
 
@@ -232,12 +240,25 @@ read_clock(void *arg)
 	return (store_ms);
 }
 
+/* Create or change a node, and return the transaction's number. */
+static uint64_t
+change_node(const char *path)
+{
+	struct bk_node_stat stat;
+
+	require(bk_tree_ensure(&w.other, path, (struct bk_bytes){0}));
+	require(bk_node_set(w.other.meta, path, (struct bk_bytes){0},
+	    BK_ANY_VERSION, &stat));
+	return (stat.modified_zxid);
+}
+
 static void
 test_reused_ids(void)
 {
 	const struct history_file lost = {.latest_ms = 2000, .newer = {0, -1}};
 	const bool is_stopped = false;
 	struct history_config c;
+	uint64_t kept_zxid;
 
 	tap_case("entries under a reused id are discarded only with consent");
 	world_init(&w);
@@ -245,22 +266,103 @@ test_reused_ids(void)
 	for (int64_t id = 1; id <= LEDGERS; id++)
 		require(store_remove(w.f.store, id));
 	mem_store_clock(w.meta, read_clock, NULL);
+	store_ms = 9000;
+	put_closed_ledger(&w.other, THIRD, THIS_BOOKIE, NULL);
+	require(st_add(&w.f, THIRD, 0));
+	kept_zxid = change_node("/ledgers-bk/history/other");
 	store_ms = 1000;
 	put_closed_ledger(&w.other, FIRST, THIS_BOOKIE, NULL);
 	store_ms = 3000;
 	put_closed_ledger(&w.other, SECOND, THIS_BOOKIE, NULL);
 	require(st_add(&w.f, FIRST, 0));
 	require(st_add(&w.f, SECOND, 0));
-	is_int(reused_ids_check(&c, &lost, false, &is_stopped), BK_EDAMAGE,
-	    "the bookie refuses to serve");
+	is_int(reused_ids_check(&c, &lost, kept_zxid, false, &is_stopped),
+	    BK_EDAMAGE, "the bookie refuses to serve");
 	is_int(count_stored(&w, FIRST, SECOND), 2, "it discards nothing");
-	is_int(reused_ids_check(&c, &lost, true, &is_stopped), BK_OK,
+	is_int(reused_ids_check(&c, &lost, kept_zxid, true, &is_stopped), BK_OK,
 	    "the operator accepts the damage");
 	is_int(state_of(SECOND).unsynced, 0,
 	    "the check has waited for the sync");
 	is_int(st_check(&w.f, SECOND, 0), BK_EUNKNOWNSTATE,
 	    "the entry is gone");
 	is_int(st_check(&w.f, FIRST, 0), BK_OK, "an older ledger is kept");
+	is_int(st_check(&w.f, THIRD, 0), BK_OK,
+	    "a ledger from a fast clock is kept");
+
+	tap_case("a load is recognized although the store's clock was behind");
+	store_ms = 500;
+	(void)change_node("/ledgers" BK_FORCED_PATH);
+	store_ms = 3000;
+	put_closed_ledger(&w.other, THIRD + 1, THIS_BOOKIE, NULL);
+	require(st_add(&w.f, THIRD + 1, 0));
+	is_int(reused_ids_check(&c, &lost, kept_zxid, false, &is_stopped),
+	    BK_OK, "a loaded ledger is not refused");
+	world_fini(&w);
+}
+
+/* Let the bookie update its history node, and return the latest time that it records. */
+static int64_t
+recorded_time(void)
+{
+	struct history_file file = {0};
+	int dir = open(w.f.ledger_dirs[0], O_PATH | O_CLOEXEC);
+
+	history_reconnected(gc_history(w.gc));
+	/* The first update may be in progress already, and the third follows the second. */
+	for (int i = 0; i < 3; i++) {
+		int64_t deadline = bk_clock_now() + LIMIT, before;
+
+		history_file_read(dir, &file);
+		before = file.sequence;
+		history_touch(gc_history(w.gc));
+		while (file.sequence == before) {
+			if (bk_clock_now() > deadline)
+				errx(1, "the history node is not updated");
+			st_run_for(&w.f, BK_MS);
+			history_file_read(dir, &file);
+		}
+	}
+	(void)close(dir);
+	return (file.latest_ms - DATES_FROM);
+}
+
+static void
+put_ledger_at(int64_t id, int64_t ms)
+{
+	store_ms = DATES_FROM + ms;
+	put_closed_ledger(&w.other, id, THIS_BOOKIE, NULL);
+	require(st_add(&w.f, id, 0));
+	store_ms = DATES_FROM + 1000;
+}
+
+static void
+test_recorded_time(void)
+{
+	tap_case("the recorded time covers every ledger from a fast clock");
+	world_init(&w);
+	mem_store_clock(w.meta, read_clock, NULL);
+	put_ledger_at(FIRST, 8000);
+	put_ledger_at(SECOND, 1000);
+	history_ledger_added(gc_history(w.gc), FIRST);
+	history_ledger_added(gc_history(w.gc), SECOND);
+	is_int(recorded_time(), 8000, "a ledger below the highest is covered");
+
+	put_ledger_at(THIRD, 9000);
+	require(bk_tree_delete(&w.other, "/ledgers-bk/history/" THIS_BOOKIE,
+	    BK_ANY_VERSION));
+	(void)recorded_time();
+	history_ledger_added(gc_history(w.gc), THIRD);
+	is_int(recorded_time(), 8000,
+	    "a ledger that precedes the history node is left out");
+
+	put_ledger_at(THIRD + 1, 7000);
+	put_ledger_at(THIRD + 2, 1000);
+	require(
+	    bk_tree_delete(&w.other, "/ledgers/INSTANCEID", BK_ANY_VERSION));
+	require(bk_tree_ensure(&w.other, "/ledgers/INSTANCEID",
+	    bk_text_bytes(w.instance_id)));
+	is_int(recorded_time(), 7000,
+	    "the ledgers of a loaded store are covered");
 	world_fini(&w);
 }
 
@@ -338,6 +440,7 @@ main(void)
 	test_new_disk();
 	test_id_counter();
 	test_reused_ids();
+	test_recorded_time();
 	test_damage_review();
 	return (tap_done());
 }
