@@ -11,8 +11,20 @@ append_lines() {
 	done
 }
 
+# The reference release prints a byte for each stored line.
+count_stored() {
+	if [ -s "$dir/stored" ]; then
+		stat -c %s "$dir/stored"
+	elif [ "$is_reference" = no ]; then
+		"$bin/bk-ledger" logs --cluster "local:$dir/store" -o '%e\n' |
+		    awk '{ n += $1 } END { print n + 0 }'
+	else
+		echo 0
+	fi
+}
+
 await_appended() {
-	until (($(stat -c %s "$dir/stored") == appended)); do
+	until (($(count_stored) == appended)); do
 		kill -0 "$pid" || die "the shipper has exited"
 		sleep 0.2
 	done
@@ -23,14 +35,16 @@ await_appended() {
 follow_many() {
 	local ship=("$1/bk-ship" --plain 'm.%f' "$dir/logs/*.log")
 	# The reference release has no bk-ship.
-	[ -x "$1/bk-ship" ] || ship=("$1/bk-add" --match "$dir/logs/*.log" 'm.%f')
+	is_reference=no
+	[ -x "$1/bk-ship" ] ||
+	    is_reference=yes ship=("$1/bk-add" -o . --match "$dir/logs/*.log" 'm.%f')
 	reset_servers
 	mkdir "$dir/logs"
 	appended=0
 	append_lines
 	bin=$1 start_bookie b1
 	: >"$dir/stored"
-	"${ship[0]}" --cluster "local:$dir/store" -E 1 -F -o . "${ship[@]:1}" >"$dir/stored" &
+	"${ship[0]}" --cluster "local:$dir/store" -E 1 -F "${ship[@]:1}" >"$dir/stored" &
 	pids+=("$((pid = $!))")
 	await_appended
 }

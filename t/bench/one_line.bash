@@ -72,7 +72,7 @@ round_trip_rows() {
 	unhindered hub-sub --cluster "$hubs" -s s -c 0 topic
 	while next_round 3; do
 		one_line_rows bk-add 11 bk-add -m line lines
-		ship_row "bk-ship --plain" 13 --plain shipped "$dir/growing"
+		ship_row "bk-ship --plain" 22 --plain shipped "$dir/growing"
 		echo line >>"$dir/old-growing"
 		report "round trips, bk-add --resume of 0.4.0" \
 		    "$(count_trips "$old/bk-add" --resume old-shipped "$dir/old-growing")"
