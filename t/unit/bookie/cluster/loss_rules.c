@@ -341,6 +341,7 @@ test_recorded_time(void)
 	tap_case("the recorded time covers every ledger from a fast clock");
 	world_init(&w);
 	mem_store_clock(w.meta, read_clock, NULL);
+	(void)recorded_time(); /* No update may run while the clock is ahead. */
 	put_ledger_at(FIRST, 8000);
 	put_ledger_at(SECOND, 1000);
 	history_ledger_added(gc_history(w.gc), FIRST);
