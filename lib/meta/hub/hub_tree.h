@@ -93,15 +93,6 @@ struct bk_hub_info {
 	char version[32]; /* The hub's release, or "" if unknown. */
 	int64_t pid;
 	int64_t level; /* Its feature level (see hedwig.h), or 0 if below 4. */
-	/* Every supported hub has these capabilities, but its peers may check them. */
-	bool reclaims; /* see bk_hub_request_path() */
-	bool unpacks;  /* It reads packed log entries. */
-	bool
-	    expects_holes; /* It reports no loss for missing finished messages. */
-	bool answers_pings; /* see bk_hub_ping_path() */
-	bool knows_lag;     /* It supports lagged ledgers. */
-	int64_t
-	    log_version; /* the newest version of log entries that it reads */
 	/* The write quorum of its new ledgers when it started, or 0 if unknown. */
 	int64_t copies;
 };
