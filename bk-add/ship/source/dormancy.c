@@ -70,7 +70,7 @@ dormancy_load(struct source *s, const struct position *p)
 	struct generation *g = s->n > 0 ? s->generations[s->n - 1] : NULL;
 
 	/* If more is stored than was seen, the file has grown since it was idle.
-	 * Release 0.3.0 sets `idle_at` after only an hour. */
+	 * A stored `idle_at` may also be too early to prove dormancy. */
 	s->has_idle_position = g != NULL && p->idle_at != 0 &&
 	    progress_left(&g->p) >= 0 &&
 	    p->idle_at - g->p.mtime / BK_SECOND >= UNUSED_SECONDS;

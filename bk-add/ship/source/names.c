@@ -236,18 +236,24 @@ bool
 names_are_siblings(const char *a, const char *b)
 {
 	size_t a_len = names_plain_length(a), b_len = names_plain_length(b);
-	size_t at = 0, m, n;
+	size_t at = 0, a_digits, b_digits;
+	bool follows_separator, are_counters;
 
+	/* Find the start of the first number in which the names differ. */
 	while (at < a_len && at < b_len && a[at] == b[at])
 		at++;
 	while (at > 0 && isdigit((unsigned char)a[at - 1]))
 		at--;
-	m = strspn(a + at, DIGITS);
-	n = strspn(b + at, DIGITS);
-	return (at > 0 && names_is_separator(a[at - 1]) && m > 0 && n > 0 &&
-	    m <= COUNTER_DIGITS_MAX && n <= COUNTER_DIGITS_MAX &&
-	    a_len - m == b_len - n &&
-	    memcmp(a + at + m, b + at + n, a_len - at - m) == 0);
+	a_digits = strspn(a + at, DIGITS);
+	b_digits = strspn(b + at, DIGITS);
+	follows_separator = at > 0 && names_is_separator(a[at - 1]);
+	are_counters = a_digits > 0 && a_digits <= COUNTER_DIGITS_MAX &&
+	    b_digits > 0 && b_digits <= COUNTER_DIGITS_MAX;
+	if (!follows_separator || !are_counters)
+		return (false);
+	return (a_len - a_digits == b_len - b_digits &&
+	    memcmp(a + at + a_digits, b + at + b_digits,
+		a_len - at - a_digits) == 0);
 }
 
 bool

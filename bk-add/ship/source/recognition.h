@@ -30,17 +30,17 @@
  * young      It was created after the horizon. Some file systems do not record that.
  * moved      It was renamed after its last write.
  * foreign    Its owner or its times show that it was never live.
+ * ceded      It is left to another source, which has the better claim.
  * forgotten  It may hold a generation that is too old to be in the position.
- * duty       It matches the pattern and is named like a version of the source, which
- *            must therefore account for it (see group.h).
+ * duty       It matches the pattern and is named like a version of this source.
  * successor  It continues the live file, because the logger counts upwards instead of
  *            renaming its files.
  *
  * These terms describe a generation:
  *
  * empty      It has no first line yet, so only an inode or a time identifies it.
- * seen       Its seen bytes were the end of its file at the last check, stored or not.
- * header     A header is a start that it shares with other generations.
+ * seen       The last bytes of its file at the last check, stored or not.
+ * header     Its start, if other generations share that.
  * uniform    It is one line, or repeats one line, so the next one may look the same.
  * guessed    It has moved to a file that only its first bytes identify.
  * fresh      The last complete scan did not know it.
