@@ -35,7 +35,7 @@ struct manifest_file {
 	uint64_t number;
 	uint32_t size;
 	/* For an entry log, the random initial value of its checksums. For a
-	 * journal segment, its fingerprint, or 0 if an earlier release listed it.
+	 * journal segment, its fingerprint, or 0 if none was recorded.
 	 * A different value reveals that the file was replaced. */
 	uint32_t seed;
 	/* For a journal segment, the offset of its last synced batch. Startup

@@ -3,8 +3,7 @@
  *
  * A region assigns ids from 1 when it is new, and assigns ids again after a restore. Each
  * time, it therefore chooses a random restore id, which its hubs store in each new message.
- * The id's size tells which event it was. The id is 0 in a region that release 0.6.0 or older
- * created, until its first restore.
+ * The id's size tells which event it was. A region may have the id 0 until its first restore.
  */
 #ifndef BK_RESTORE_ID_H
 #define BK_RESTORE_ID_H

@@ -40,9 +40,8 @@ struct bk_peer_line {
 };
 
 /* Return whether the "plain" line `later` takes precedence over `earlier`,
- * although both match a client. Earlier releases matched an IPv4 client of a
- * dual-stack socket only in the mapped form, so existing files may have a line
- * in that form below an IPv4 line that covers it. */
+ * although both match a client. A file may have a line for an IPv4 client in the
+ * mapped form below an IPv4 line that covers it. */
 bool bk_peer_line_overrides(const struct bk_peer_line *later,
     const struct bk_peer_line *earlier);
 

@@ -1,9 +1,9 @@
 /*
  * clock_codec.c - converts a clock history to and from text.
  *
- * Each line has a letter for its kind, and numbers that follow spaces. A text of release
- * 0.2.0 has no timeline, but a summary of the forward jumps and the lags of hubs, from which
- * the timeline is rebuilt.
+ * Each line has a letter for its kind, and numbers that follow spaces. A stored text may
+ * lack the timeline, which is then rebuilt from the text's summary of the forward jumps and
+ * the lags of hubs.
  */
 #include "client/clock/clock_codec.h"
 

@@ -1,5 +1,5 @@
 /*
- * shipper_state.h - the custom metadata in which bk-add records how far it has
+ * shipper_state.h - the custom metadata in which a shipper records how far it has
  * stored a file or the systemd journal; see bk-wire(7).
  *
  * A ledger records the position at its first entry. Retention must therefore

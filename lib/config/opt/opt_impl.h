@@ -29,10 +29,9 @@ const char *bk_opt_expand_home(const char *path);
  * name is rejected if it looks like a typing error.
  *
  * `literal` is the value exactly as written in a config file or environment
- * variable, with any quotes or "=". It is NULL for the command line. Release
- * 0.1.0 used that exact text as the directory name. If data exists under that
- * old name, the value is rejected, so that the program does not start without
- * its data.
+ * variable, with any quotes or "=". It is NULL for the command line. If data
+ * exists in a directory of that exact name, the value is rejected, so that the
+ * program does not start without its data.
  */
 int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
     enum bk_opt_origin origin, const char *where, const char **why);

@@ -66,9 +66,8 @@ has_file(const char *dir, const char *name, struct stat *st)
 }
 
 /*
- * Detect data that release 0.1.0 stored under the wrong directory name. That
- * release used a setting's unparsed value, `literal`, as the name, including
- * any "=", quotes and "~". `dir` is the parsed value. Look for `literal` in the
+ * Detect data in a directory whose name is a setting's unparsed value, `literal`,
+ * with any "=", quotes and "~". `dir` is the parsed value. Look for `literal` in the
  * working directory and in "/", where services run. Returns an error message if
  * such a directory holds data, or NULL.
  */

@@ -47,9 +47,8 @@ add_login(char **logins, const char *login)
 }
 
 /*
- * Add `login`, and the file's untrimmed first line if it differs. Version 0.1.0
- * of these programs logged in without removing blanks or a byte order mark, so
- * the nodes that it created are accessible only with the untrimmed login.
+ * Add `login`, and the file's untrimmed first line if it differs. Existing nodes may
+ * be accessible only with a login that includes blanks or a byte order mark.
  */
 static int
 add_logins(char **logins, const char *login, struct bk_bytes file)

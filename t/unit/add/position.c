@@ -1,5 +1,5 @@
 /*
- * position.c - tests that bk-add trusts no damaged position of a file, and that
+ * position.c - tests that bk-ship trusts no damaged position of a file, and that
  * it keeps the positions of many files.
  *
  * The test includes the source, because it calls static functions.
@@ -102,7 +102,7 @@ test_newer(void)
 	ledger_init(&m, &f);
 	f.v[BK_POSITION_FORMAT]++;
 	set_fields(&m, KEY, &f);
-	is_int(position_get(&m, KEY, &p), BK_ENEWER, "bk-add refuses it");
+	is_int(position_get(&m, KEY, &p), BK_ENEWER, "bk-ship refuses it");
 	bk_ledger_meta_init(&next);
 	is_int(bk_shipper_state_carry(NULL, 0, &m, &next), BK_ENEWER,
 	    "retention refuses it");

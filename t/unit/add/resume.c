@@ -1,5 +1,5 @@
 /*
- * resume.c - tests that bk-add neither ignores a position that it cannot read, nor
+ * resume.c - tests that bk-ship neither ignores a position that it cannot read, nor
  * continues from one that another shipper has replaced.
  *
  * The test includes the source, because it calls static functions.

@@ -1,5 +1,5 @@
 /*
- * stored_lines.c - tests how bk-add reads back the lines of a named log whose
+ * stored_lines.c - tests how bk-ship reads back the lines of a named log whose
  * ledgers are encrypted, or were deleted meanwhile.
  */
 #include "bk-add/ship/follow/stored.h"
