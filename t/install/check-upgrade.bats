@@ -86,6 +86,10 @@ refuses_each_line() {
 		notify 'bk-add --resume has failed'
 		grep bk-add -F file
 		ssh other bk-add -F log file
+		podman run image bk-add -F log file
+		systemctl status bk-journal -o cat
+		ps -C bk-ship -o pid= | bk-add memory
+		[ -x /usr/bin/bk-ship -o -x /opt/bk-ship ]
 		flock /run/lock/bk-add tail -F x
 		systemd-cat -t bk-add bk-ship -F log file
 		unused='bk-add --resume log file'
@@ -168,7 +172,8 @@ refuses_each_line() {
 	put /var/spool/cron/ann '@reboot bk-add -F log file'
 	put /etc/inetd.conf $'5140\tstream\ttcp\twait\tnobody\t/usr/bin/bk-add\tlogs --listen - log' \
 	    '5141 stream tcp wait nobody /usr/libexec/tcpd /usr/bin/bk-add --listen - log'
-	set -- /etc/crontab:1 /var/spool/cron/{crontabs/joe.doe,ann}:1 /etc/inetd.conf:{1,2}
+	put /etc/anacrontab '@monthly 15 logs bk-add --resume log file'
+	set -- /etc/{,ana}crontab:1 /var/spool/cron/{crontabs/joe.doe,ann}:1 /etc/inetd.conf:{1,2}
 	refuses "$@"
 	put /usr/sbin/crond
 	refuses "$@" /etc/cron.{d,daily}/a.{dpkg-old,bak}:1
@@ -229,6 +234,24 @@ refuses_each_line() {
 	UNITDIR=$units refuses "$@"
 }
 
+@test "enabled instances, other packages' units and dependencies are read" {
+	local wants=$units/multi-user.target.wants
+	put /lib/systemd/system/vendor.service 'ExecStart=/usr/bin/bk-add -F log file'
+	put $units/bk-ship@.service.d/a.conf EnvironmentFile=/etc/default/bk-%i
+	put /etc/default/bk-app OPTIONS=--history
+	put /etc/default/bk-web OPTIONS=--plain
+	link /lib/systemd/system/bk-ship@.service $wants/bk-ship@web.service
+	accepts
+
+	link /lib/systemd/system/bk-ship@.service $wants/bk-ship@app.service
+	link /lib/systemd/system/vendor.service $wants/vendor.service
+	put $units/app.service Requires=bk-add@app.service
+	link $units/app.service $wants/app.service
+	refuses {/etc/default/bk-app,/lib/systemd/system/vendor.service,$units/app.service}:1
+	put $units/vendor.service 'ExecStart=/usr/bin/bk-ship -F log file'
+	refuses {/etc/default/bk-app,$units/app.service}:1
+}
+
 @test "a removed unit is refused if it is enabled, unless it is masked or the administrator's" {
 	local one=$units/multi-user.target.wants/bk-add@app.service
 	local two=$units/sockets.target.wants/bk-receive.socket
@@ -240,8 +263,12 @@ refuses_each_line() {
 	link /lib/systemd/system/bk-add@.service $one
 	link /lib/systemd/system/bk-receive.socket $two
 	refuses $one $two
-	[[ $output = *'LOG=app in /etc/bk/add-app.env, and enable bk-ship@app after the upgrade'* ]]
-	[[ $output = *'LOG=received, '*' enable bk-listen.socket after the upgrade'* ]]
+	[[ $output = *'LOG=app in /etc/bk/add-app.env, '*'enable --now bk-ship@app" after'* ]]
+	[[ $output = *'LOG=received'*'enable --now bk-listen.socket" after'* ]]
+	[[ $output != *drop-in* ]]
+	put $units/bk-add@app.service.d/a.conf User=bk
+	refuses $one $two
+	[[ $output = *"drop-in files of $units/bk-add@app.service.d"* ]]
 
 	link /dev/null $units/bk-receive.socket
 	put $units/bk-add@.service 'ExecStart=/usr/bin/bk-ship -F %i file'
