@@ -57,7 +57,8 @@ fits_ledger(const struct bk_ledger_meta *m, const struct batch_run *earlier,
 	if (bk_ledger_times_get(m, &t))
 		return (is_within(&t, r->first.time_ms) &&
 		    is_within(&t, r->last.time_ms));
-	/* A writer's clock can be set back, so an earlier entry is the better bound. */
+	/* A writer's clock can be set back, so compare with the creation time only if no
+	 * certain entry precedes the run. */
 	return (earlier->last.id >= 0 || !predates_ledger);
 }
 

@@ -34,7 +34,7 @@ struct batch_map {
 	int64_t ledger_id;
 	const struct bk_ledger_meta *meta;
 
-	off_t *offsets; /* Those of the file's own intact batches, ascending. */
+	off_t *offsets; /* The file's own intact batches, in ascending order. */
 	size_t n;
 	size_t passed; /* No offset before this index can be the next batch. */
 	off_t end;     /* The size of the file, or 0 if it has not been read. */

@@ -32,7 +32,7 @@ require_right(void *arg, int i)
 			    bk_require_ledger(r->s, r->intent, t.ledger_id));
 }
 
-/* The first operand goes alone, because its request prepares the runtime for the others. */
+/* The first operand is checked alone, because that check prepares the runtime for the others. */
 void
 rights_for_operands(struct bk_runtime *s, enum bk_intent intent,
     char *const *operands, int n)

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* A server numbers its sessions consecutively. The first number is its own id and its
- * start time in milliseconds, followed by 16 bits of zeros. */
+/* Two session ids that are closer than this come from one server. A server counts up from
+ * a number that consists of its id, its start time in milliseconds and 16 zero bits. */
 #define SESSIONS_APART 4096
 
 enum split { NO_SPLIT, SEVERAL_LEADERS, UNLISTED_LEADER };
@@ -13,7 +13,8 @@ enum split { NO_SPLIT, SEVERAL_LEADERS, UNLISTED_LEADER };
 bool
 zookeeper_is_bk_server(void)
 {
-	/* An unsecured cluster has no keys, and only root and bk can see the second file. */
+	/* Neither suffices: an unsecured cluster has no keys, and only root and the user bk
+	 * can see the membership file. */
 	return (access("/etc/bk/server-keys", F_OK) == 0 ||
 	    access("/var/lib/bk-zookeeper/membership", F_OK) == 0);
 }
@@ -36,8 +37,11 @@ find_split(const struct zookeeper_servers *servers, bool is_bk_server)
 		followers += d->is_follower;
 		are_roles_known &= d->is_leader || d->is_follower ||
 		    servers->items[i].has_no_quorum;
-		/* An option may have selected only some of the servers. */
-		is_list_complete &= d->quorum_size <= servers->n;
+		/* An option may have selected some of the servers, or another ensemble.
+		 * The servers of bk-server always report the size of their quorum. */
+		if (d->is_leader || d->is_follower)
+			is_list_complete &=
+			    d->quorum_size > 0 && d->quorum_size <= servers->n;
 	}
 	/* A follower does not name its leader, but a leader counts its followers. A server
 	 * that does not respond may be the leader. */

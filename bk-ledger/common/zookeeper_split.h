@@ -10,8 +10,8 @@
 
 #include "bk-ledger/common/zookeeper_servers.h"
 
-/* Return whether this machine is a server of bk-server. Only then is its list of servers
- * known to be current, so that a leader which it omits is a fault. */
+/* Return whether this machine is a server of bk-server. Elsewhere, the list of servers
+ * may be outdated, so an unlisted leader is not a fault. */
 bool zookeeper_is_bk_server(void);
 /* Return whether the first probes call for a second round. */
 bool zookeeper_seems_split(const struct zookeeper_servers *servers,

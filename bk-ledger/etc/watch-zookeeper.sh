@@ -24,15 +24,15 @@ write_frame='at org\.apache\.zookeeper\.server\.persistence\.FileTxnLog\.(append
 # awaited until the thread's own frame appears.
 declare -A awaited_traces=()
 
-# follow_traces LINE
-follow_traces() {
+# end_trace LINE: stops awaiting the trace of a thread if LINE is that thread's own frame.
+end_trace() {
 	case $1 in
 	*'SyncRequestProcessor.run('*) unset 'awaited_traces[sync]' ;;
 	*'Follower.followLeader('*) unset 'awaited_traces[follower]' ;;
 	esac
 }
 
-# begin_message TEXT
+# begin_message TEXT: sets $message, and awaits its trace if a failed write may be the cause.
 begin_message() {
 	message=$1
 	case $1 in
@@ -62,7 +62,7 @@ watch_output() {
 			line=${line#* }
 			begin_message "${line#* - }"
 		fi
-		follow_traces "$line"
+		end_trace "$line"
 		if reports_failed_write "$line"; then
 			IFS= read -r -t 0.1 cause
 			kill -KILL "$1"

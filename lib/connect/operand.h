@@ -14,7 +14,8 @@ struct bk_operand {
 	const char *text; /* The operand as typed. */
 	bool is_name;
 	int64_t ledger_id; /* Used only if is_name is false. */
-	int nlater; /* The number of later operands, if a loop below passes this one. */
+	/* The number of operands after this one. Only bk_operands_*() set it. */
+	int nlater;
 };
 
 /* Return false if text is neither a ledger id nor a valid log name. */

@@ -6,7 +6,7 @@
  * whose transaction precedes that of the node was in the copy, whatever its time is.
  * Later transactions cannot be ordered against the lost ones, because the restored store
  * issues their numbers again. The bookie therefore also records the latest creation time
- * of the ledgers that it receives. A ledger with a later time is none of those.
+ * of the ledgers that it receives. Only a ledger with a later time has a reused id.
  */
 #ifndef BOOKIE_REUSED_IDS_H
 #define BOOKIE_REUSED_IDS_H

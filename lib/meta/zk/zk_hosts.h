@@ -76,8 +76,8 @@ struct bk_zk_member {
 	char name[340]; /* "HOST:PORT", or "HOST:PORT at ADDRESS" */
 	/* Why the server is not known to work, as in bk_zk_hosts_explain(), or "". */
 	char failure[600];
-	bool
-	    has_no_quorum; /* The server says that it is not serving requests. */
+	/* The server says that it is not serving requests. */
+	bool has_no_quorum;
 	struct bk_zk_digests digests;
 };
 /* Return an array of the servers, which the caller frees, and store its length in

@@ -7,8 +7,8 @@
  * server disconnects without a response, the probe connects again and sends a
  * TLS ClientHello, to which a TLS server responds with a TLS record.
  *
- * A second kind of probe sends "mntr", which a server may refuse. It then gets
- * only the server's role, from "srvr".
+ * A second kind of probe sends "mntr", which a server may refuse. After a
+ * refusal, the probe sends "srvr" to learn at least the server's role.
  */
 #ifndef BK_ZK_PROBE_H
 #define BK_ZK_PROBE_H
@@ -45,12 +45,12 @@ struct bk_zk_digests {
 	/* Whether the response has a leader's count of the servers connected to it. */
 	bool are_learners_known;
 	size_t learners;
-	size_t
-	    quorum_size; /* The number of configured voters, or 0 if it is unknown. */
+	/* The number of configured voters, or 0 if it is unknown. */
+	size_t quorum_size;
 	/* The caller sets this to open a session even without a mismatch. */
 	bool wants_session;
-	uint64_t
-	    session; /* The id of the session that the probe opened, or 0. */
+	/* The id of the session that the probe opened, or 0. */
+	uint64_t session;
 };
 
 struct bk_zk_probe;

@@ -121,7 +121,7 @@ differs_are() {
 	BK_CLUSTER=$(uri_of z1 z2)
 	export BK_CLUSTER
 	run -1 bk-ledger status --all
-	[[ $output = *"quorum is split: these servers all lead: 127.0.0.1:${port[z1]} 127"* ]]
+	[[ $output = *"quorum is split: each of these servers is a leader: 127.0.0.1:${port[z1]} 127"* ]]
 	[[ $output != *discard* ]]
 	wait_until 60 differs_are '1 1'
 	BK_CLUSTER=zk://127.0.0.1:${port[z1]},localhost:${port[z1]}/ledgers

@@ -6,7 +6,7 @@
  *	0 to 2	a leader with this many followers	f	a follower
  *	d	a leader that cannot commit		s	a follower that cannot commit
  *	a	the first server under another name	n	a server without a quorum
- *	-	a server that does not respond
+ *	-	a server that does not respond		m	a follower that refuses "mntr"
  */
 #include "bk-ledger/common/zookeeper_split.h"
 #include "t/lib/tap.h"
@@ -28,10 +28,10 @@ probe(const char *roles, struct bk_zk_member *items)
 		items[i] = (struct bk_zk_member){.has_no_quorum = role == 'n'};
 		if (role == 'n' || role == '-')
 			continue;
-		d->is_follower = role == 'f' || role == 's';
+		d->is_follower = role == 'f' || role == 's' || role == 'm';
 		d->is_leader = d->are_learners_known = !d->is_follower;
 		d->learners = isdigit(role) ? (size_t)(role - '0') : 0;
-		d->quorum_size = SERVERS;
+		d->quorum_size = role == 'm' ? 0 : SERVERS;
 		if (roles[i] == 'a')
 			d->session = items[0].digests.session + i;
 		else if (role != 'd' && role != 's')
@@ -83,5 +83,6 @@ main(void)
 	tap_case("an unlisted leader is reported only if the list is complete");
 	check("fff", "fff", false, NULL, "a client's list may be old");
 	check("ff", "ff", true, NULL, "an option may list only some servers");
+	check("mm", "mm", true, NULL, "another ensemble's size may be unknown");
 	return (tap_done());
 }
