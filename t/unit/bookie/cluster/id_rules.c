@@ -2,6 +2,7 @@
 #include "base/log/log.h"
 #include "bk-bookied/cluster/identity/id_lock.h"
 #include "bk-bookied/cluster/identity/predecessor.h"
+#include "meta/bookie/registry.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
 #include "t/lib/fixtures/mem_fixture.h"
