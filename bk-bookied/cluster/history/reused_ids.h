@@ -21,9 +21,10 @@
 enum bk_status reused_ids_check(const struct history_config *c,
     const struct history_file *lost, uint64_t kept_zxid, bool may_discard,
     const bool *is_stopped);
-/* Return the latest creation time of those ledgers in `ids` that the store created after
- * the transaction `after_zxid`, or 0. This blocks, and omits unreadable ledgers. */
-int64_t reused_ids_latest_creation(const struct bk_tree *tree,
-    const int64_t *ids, size_t n, uint64_t after_zxid);
+/* Set *ms to the latest creation time of those ledgers in `ids` that the store created after
+ * the transaction `after_zxid`, or to 0. This blocks, and omits deleted and malformed ledgers.
+ * It fails if the store does not respond. */
+enum bk_status reused_ids_latest_creation(const struct bk_tree *tree,
+    const int64_t *ids, size_t n, uint64_t after_zxid, int64_t *ms);
 
 #endif
