@@ -85,3 +85,19 @@ starts_on_empty_disk() {
 	refuses_empty_disk
 	run ! tree-check "$BK_CLUSTER" get $acceptance
 }
+
+# bats test_tags=quick
+@test "a repair of the accepted damage withdraws the acceptance" {
+	start_bookie b2 --id b2
+	bk-ledger replicate --copies 2
+	stop b1
+	start_bookie b1 --id b1
+	dd if=/dev/zero of=b1/data/current/00000001.log bs=1 seek=100 count=50 conv=notrunc
+	run -1 bk-ledger bookie --scrub b1
+	bk-ledger bookie --accept-damage b1
+	tree-check "$BK_CLUSTER" get $acceptance
+	bk-ledger replicate
+	wait_until 30 grep -q 'withdrew --accept-damage' b1.log || fail 'the acceptance stays'
+	stop b1 KILL
+	refuses_empty_disk
+}
