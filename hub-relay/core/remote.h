@@ -43,7 +43,7 @@ struct remote {
 	/* Bytes of memory used for the list of topics that the region has
 	 * requested for replication. */
 	size_t interest_bytes;
-	struct bk_log_ratelimit refused;
+	struct bk_log_ratelimit refused, no_patterns;
 };
 
 struct remotes {

@@ -185,6 +185,8 @@ fake_apache_hub() {
 	start_region_hub ams h1 --peer "fra=$fra"
 	in_region ams hub-sub -s desk -c 0 news
 	wait_until 60 grep -q 'region fra: runs Apache Hedwig' ams-h1.log
+	in_region ams hub-sub -s audit -c 0 --match 'orders.*'
+	wait_until 60 grep -q 'region fra: Apache Hedwig does not support patterns' ams-h1.log
 	stop apache
 	start_region_hub fra h1 --peer "ams=$ams"
 	wait_until 60 grep -q 'region fra: no longer runs Apache Hedwig' ams-h1.log
