@@ -99,13 +99,13 @@ setup() {
 }
 
 # bats test_tags=quick
-@test "a port in use exits 71 and names the address and the process" {
+@test "a port in use exits 71 and names the address, and how to find its owner" {
 	start_bookie b1
 	start b2 bk-bookied --data "$dir/b2" --listen 127.0.0.1:0 \
 	    --listen "127.0.0.1:${port[b1]}"
 	await b2
 	[ "$status" -eq 71 ]
-	grep -q "127.0.0.1:${port[b1]}.*process ${pid[b1]}" b2.log
+	grep -q "127.0.0.1:${port[b1]}.*'ss -ltnp'" b2.log
 }
 
 # bats test_tags=quick
