@@ -141,6 +141,24 @@ zero_block_at() {
 	done
 }
 
+@test "the intact batches of an encrypted log survive damage before them" {
+	bk-ledger keygen key
+	single_copy_cluster
+	awk 'BEGIN { for (i = 0; i < 100000; i++)
+	    printf "%d GET /api/v1/orders/%d HTTP/1.1 200 Mozilla %x%x\n",
+		i, rand() * 1e4, rand() * 1e9, rand() * 1e9 }' >input
+	bk-add --seal key bad input
+	bk-ledger backup saved
+	file=$(file_of bad)
+	flip_byte "$file" 90000
+	truncate -s -1000 "$file"
+	replace_cluster 1
+	run -1 bk-ledger restore --lose-entries saved
+	run -1 sh -c 'bk-read --seal key bad >lines'
+	(($(wc -l <lines) > 90000)) || fail "only $(wc -l <lines) lines are restored"
+	run -1 grep -vxFf input lines
+}
+
 @test "a backup file inside an entry is not mistaken for batches of the ledger" {
 	local offsets n
 	single_copy_cluster
