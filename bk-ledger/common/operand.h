@@ -26,7 +26,7 @@ int operands_add(struct operands *list, const char *text);
 int operands_select(struct operands *list, struct bk_runtime *s,
     char **operands, int n, const struct bk_opt_list *patterns);
 /* Append the logs that match one of the patterns and are not in the list. `s` is NULL
- * if there is no cluster. A pattern that matches no log is an error. Report errors, and
+ * if there is no cluster. A pattern that matches no log or operand is an error. Report errors, and
  * return an exit status. */
 int operands_match(struct operands *list, struct bk_runtime *s,
     const struct bk_opt_list *patterns);

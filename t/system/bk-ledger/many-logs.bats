@@ -64,6 +64,22 @@ with_vanishing() {
 	each_trip with_vanishing '0 66' bk-ledger truncate -y --older 30d app.10{0,1,2}
 }
 
+# kill_and_repeat: kills a deletion during the round trip $trip, and runs it again.
+kill_and_repeat() {
+	make_logs 3 unhindered
+	run lockstep --at "$trip" --run 'kill -9 $(cat victim)' -- \
+	    sh -c 'echo $$ >victim; exec bk-ledger delete -y --match "app.*"'
+	run bk-ledger delete -y --match 'app.*'
+	[[ $status = @(0|66) ]] || fail "exit status $status: $output"
+	prints_nothing bk-ledger list
+}
+
+# bats test_tags=store:zk
+@test "repeating a deletion by pattern finishes it, wherever it was killed" {
+	proxied_cluster 1
+	each_trip kill_and_repeat
+}
+
 # bats test_tags=quick,store:local
 @test "results keep the order of the operands" {
 	single_copy_cluster

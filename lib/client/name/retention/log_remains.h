@@ -14,9 +14,10 @@
 
 #include "meta/ledger/ledger_tree.h"
 
-typedef void bk_remains_fn(void *arg, int64_t ledger_id);
+typedef void bk_remains_fn(void *arg, int64_t ledger_id, struct bk_bytes name);
 
-/* Call `each`, which may be NULL, for every such ledger. */
+/* Call `each`, which may be NULL, for every such ledger of the log `name`, or of all logs if
+ * that is NULL. */
 enum bk_status bk_log_remains_list(const struct bk_tree *tree, const char *name,
     bk_remains_fn *each, void *arg);
 enum bk_status bk_log_remains_delete(const struct bk_tree *tree,
