@@ -86,14 +86,12 @@ has_kept_role(const struct bk_zk_member *before,
 	    before->digests.is_follower == after->digests.is_follower);
 }
 
-void
-zookeeper_split_confirm(struct zookeeper_servers *servers,
+bool
+zookeeper_split_recurs(const struct zookeeper_servers *servers,
     struct zookeeper_servers *again, bool is_bk_server)
 {
-	enum split split;
-
 	if (again->n != servers->n)
-		return;
+		return (false);
 	for (size_t i = 0; i < again->n; i++) {
 		struct bk_zk_member *m = &again->items[i];
 
@@ -101,9 +99,20 @@ zookeeper_split_confirm(struct zookeeper_servers *servers,
 		    m->digests.session == 0 || is_alias(again, i))
 			m->digests.is_leader = m->digests.is_follower = false;
 	}
+	return (find_split(again, is_bk_server) != NO_SPLIT);
+}
+
+void
+zookeeper_split_confirm(struct zookeeper_servers *servers,
+    struct zookeeper_servers *again, bool is_bk_server)
+{
+	enum split split;
+
+	if (!zookeeper_split_recurs(servers, again, is_bk_server))
+		return;
 	split = find_split(again, is_bk_server);
-	servers->is_split = split != NO_SPLIT;
-	for (size_t i = 0; servers->is_split && i < again->n; i++) {
+	servers->is_split = true;
+	for (size_t i = 0; i < again->n; i++) {
 		const struct bk_zk_digests *proven = &again->items[i].digests;
 		struct bk_zk_digests *d = &servers->items[i].digests;
 

@@ -2,7 +2,7 @@
  * zookeeper_split.h - decides whether the listed ZooKeeper servers form several quorums.
  *
  * Around an election, a deposed leader and its followers report their old roles for some
- * seconds, but can commit nothing. A server therefore counts only if a second probe finds
+ * seconds, but can commit nothing. A server therefore counts only if later probes find
  * it in the same role, and it then opens a session, which is a transaction.
  */
 #ifndef LEDGER_ZOOKEEPER_SPLIT_H
@@ -16,7 +16,10 @@ bool zookeeper_is_bk_server(void);
 /* Return whether the first probes call for a second round. */
 bool zookeeper_seems_split(const struct zookeeper_servers *servers,
     bool is_bk_server);
-/* Mark `servers` as split if the second round, `again`, proves it. `again` is modified. */
+/* Return whether a later round, `again`, finds the split too. `again` is modified. */
+bool zookeeper_split_recurs(const struct zookeeper_servers *servers,
+    struct zookeeper_servers *again, bool is_bk_server);
+/* Mark `servers` as split if the last round, `again`, finds the split too. */
 void zookeeper_split_confirm(struct zookeeper_servers *servers,
     struct zookeeper_servers *again, bool is_bk_server);
 
