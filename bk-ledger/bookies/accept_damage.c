@@ -43,8 +43,6 @@ accept_damage(struct bk_runtime *s, const char *id, bool dry_run)
 
 	if (status == BK_ENONODE)
 		return (bookie_report_unknown(id));
-	if (status == BK_OK && dry_run)
-		return (EX_OK);
 	if (status == BK_OK && is_known_intact(s, id)) {
 		bk_log(BK_LOG_WARNING,
 		    "bookie %s is up and has reported no damage, so nothing "
@@ -52,6 +50,8 @@ accept_damage(struct bk_runtime *s, const char *id, bool dry_run)
 		    id);
 		return (EX_OK);
 	}
+	if (status == BK_OK && dry_run)
+		return (EX_OK);
 	if (status == BK_OK)
 		status = bk_damage_accept(&s->tree, id, true);
 	if (status == BK_OK && retire_is_local(s, id))

@@ -31,6 +31,7 @@ starts_on_empty_disk() {
 
 # bats test_tags=quick
 @test "for a bookie that is up and intact, the command changes nothing and says so" {
+	bk-ledger bookie -n --accept-damage b1 2>&1 | grep 'reported no damage'
 	run -0 bk-ledger bookie --accept-damage b1
 	[[ $output = *'reported no damage, so nothing was changed'* ]] ||
 	    fail 'the command does not say that it changed nothing'
@@ -51,6 +52,13 @@ starts_on_empty_disk() {
 	[[ $output != *'nothing was changed'* ]] || fail 'the reported damage is not accepted'
 	bk-ledger compact --status
 	stop b1
+	starts_on_empty_disk
+}
+
+@test "a disk that is replaced under a running bookie counts as damage at once" {
+	mv b1 replaced
+	bk-ledger bookie --accept-damage b1
+	await b1
 	starts_on_empty_disk
 }
 
