@@ -694,11 +694,28 @@ resume_consumer(void)
 	return (resumed);
 }
 
+/* Between two hubs, no client is attached. A topic that is then unused may be removed, and
+ * the next attachment recreates it with higher ids. */
+static void
+allow_removals(void)
+{
+	static struct model detached;
+
+	detached = model;
+	FOR_INDEX(topic, TOPICS) {
+		FOR_INDEX(s, SUBSCRIBERS)
+			detached.topics[topic].subs[s].is_attached = false;
+		if (model_is_unused(&detached, topic))
+			model.topics[topic].has_base = false;
+	}
+}
+
 static void
 reattach(void)
 {
 	const uint64_t resumed = resume_consumer();
 
+	allow_removals();
 	FOR_INDEX(topic, TOPICS)
 		FOR_INDEX(s, SUBSCRIBERS) {
 			struct operands o = operands_for(topic, s);
@@ -844,12 +861,14 @@ int
 main(int argc, char **argv)
 {
 	tap_case("a shard matches its model while all features are mixed");
-	if (argc > 1)
+	if (argc > 1) {
 		(void)run_history(strtoull(argv[1], NULL, 10), argc > 2);
-	else
-		for (uint64_t seed = 1; seed <= HISTORIES / test_stride();
-		     seed++)
-			if (!run_history(seed, false))
-				break;
+		return (tap_done());
+	}
+	for (uint64_t seed = 1; seed <= HISTORIES / test_stride(); seed++)
+		if (!run_history(seed, false))
+			break;
+	/* With this seed, a topic is removed between two hubs. */
+	(void)run_history(286989631, false);
 	return (tap_done());
 }
