@@ -309,12 +309,12 @@ one_is_served() {
 	[ ! -e here ]
 }
 
-@test "a port in use exits 71 and names the address and the process" {
+@test "a port in use exits 71 and names the address, and how to find its owner" {
 	region
 	start h2 hub-relay --listen "$at"
 	await h2
 	[ "$status" -eq 71 ]
-	grep -q "$at.*process ${pid[h1]}" h2.log
+	grep -q "$at.*'ss -ltnp'" h2.log
 }
 
 @test "the name and shard count of an existing region cannot be changed" {
