@@ -699,15 +699,11 @@ resume_consumer(void)
 static void
 allow_removals(void)
 {
-	static struct model detached;
-
-	detached = model;
-	FOR_INDEX(topic, TOPICS) {
-		FOR_INDEX(s, SUBSCRIBERS)
-			detached.topics[topic].subs[s].is_attached = false;
-		if (model_is_unused(&detached, topic))
+	model.is_between_hubs = true;
+	FOR_INDEX(topic, TOPICS)
+		if (model_is_unused(&model, topic))
 			model.topics[topic].has_base = false;
-	}
+	model.is_between_hubs = false;
 }
 
 static void
@@ -780,6 +776,7 @@ damage_entry(struct operands o)
 		return;
 	/* The messages that were due in the meantime are published now. */
 	rig_advance(&hub, 100 * BK_MS);
+	model.is_between_hubs = true;
 	check_topics();
 	reattach();
 }
@@ -868,7 +865,8 @@ main(int argc, char **argv)
 	for (uint64_t seed = 1; seed <= HISTORIES / test_stride(); seed++)
 		if (!run_history(seed, false))
 			break;
-	/* With this seed, a topic is removed between two hubs. */
+	/* With these seeds, a topic is removed between two hubs. */
+	(void)run_history(1916765200, false);
 	(void)run_history(286989631, false);
 	return (tap_done());
 }
