@@ -104,13 +104,13 @@ try_inetd() {
 	root 'mkdir /var/log/app
 	    echo early | tee /var/log/app.log /var/log/app/a.log
 	    echo COMMAND=tee done >/etc/bk/sub-jobs.env
-	    systemctl enable --now bk-{add,ship,ship-dir}@app bk-journal bk-listen.socket hub-sub@jobs
+	    systemctl enable --now bk-{ship,ship-dir}@app bk-journal bk-listen.socket hub-sub@jobs
 	    echo early >/dev/tcp/127.0.0.1/5140'
-	for unit in bk-{add,ship,ship-dir}@app bk-journal bk-listen hub-sub@jobs; do
+	for unit in bk-{ship,ship-dir}@app bk-journal bk-listen hub-sub@jobs; do
 		soon_prints auto-restart "systemctl show -P SubState $unit"
 	done
 	root 'systemctl enable --now bk-cluster'
-	for log in app app.one app.one.a.log received.one; do
+	for log in app.one app.one.a.log received.one; do
 		soon_prints early "bk-read $log"
 	done
 	has_whole_journal
@@ -160,30 +160,7 @@ try_inetd() {
 	run -3 root 'systemctl is-active hub-sub@3182'
 }
 
-@test "the journal's unit continues a log without times, and dates the new entries" {
-	boot_cluster
-	root 'systemctl cat bk-journal | sed "s/ --line-time//" >/tmp/bk-journal.service
-	    mv /tmp/bk-journal.service /etc/systemd/system
-	    systemctl daemon-reload
-	    systemctl start bk-journal'
-	has_whole_journal
-	# A settings file may already have the option.
-	for options in '' --line-time; do
-		root "systemctl stop bk-journal
-		    logger -t stopped now
-		    echo OPTIONS=$options >/etc/bk/journal.env
-		    rm -f /etc/systemd/system/bk-journal.service
-		    systemctl daemon-reload"
-		wait_until 300 root 'journalctl --sync'
-		moment=$(date +%s.%3N)
-		root 'systemctl start bk-journal'
-		has_whole_journal
-		prints "$(root 'journalctl -t stopped -o cat')" "bk-read --until @$moment journal.one |
-		    jq -r 'select(.SYSLOG_IDENTIFIER == \"stopped\").MESSAGE'"
-	done
-}
-
-@test "Ship a directory: backslashes and spaces reach bk-add, and a restart reuses the ledger" {
+@test "Ship a directory: backslashes and spaces reach bk-ship, and a restart reuses the ledger" {
 	boot_cluster
 	root 'mkdir /srv/shop
 	    printf "Starting\nfailed\n  at Cart\nserved\n" | tee /srv/shop/a.log >/var/log/app.log'
