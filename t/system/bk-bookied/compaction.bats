@@ -223,7 +223,9 @@ is_compacted_and_whole() {
 	[ "$status" -ne 0 ]
 	[ "${#lines[@]}" -lt 20000 ]
 	seq 1 "${#lines[@]}" | cmp - <(printf '%s\n' "${lines[@]}")
-	[ "$(grep -c 'checksum mismatch' b1.log)" -le 3 ]
+	# The scrub and the reader each meet the damage once. The bookie checks the ledger
+	# before and after it marks the ledger for repair.
+	[ "$(grep -c 'checksum mismatch' b1.log)" -le 4 ]
 }
 
 @test "replicate repairs the entries that a scrub found corrupt" {
