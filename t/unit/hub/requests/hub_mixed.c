@@ -604,7 +604,7 @@ start_hub(void)
 	bool is_open;
 
 	(void)snprintf(id, sizeof(id), "%x", ++nhubs);
-	hub = (struct rig){.hub.ledger_size = 8 << 10 << draw(4)};
+	hub = (struct rig){.hub.ledger_size = (size_t)8 << 10 << draw(4)};
 	is_open = rig_open(&hub, cluster, id) == BK_OK;
 	admin = rig_connect(&hub);
 	FOR_INDEX(s, SUBSCRIBERS)
