@@ -194,7 +194,7 @@ has_expired() {
 	suspend_process follower
 	add 11 20
 	run -0 bk-ledger replicate --copies 3
-	[[ ${#lines[@]} = 2 && $output = *'app: the new ledger '*' has only 1 of 3 copies; restart'* ]]
+	[[ ${#lines[@]} = 1 && $output = *'app: the new ledger '*' has only 1 of 3 copies; restart'* ]]
 	[ "$(bk-ledger list -o '%S %W\n' app | head -n 1)" = 'CLOSED 3' ]
 	stop b1
 	kill -CONT "${pid[follower]}"
