@@ -38,7 +38,7 @@ on_terminal() {
 }
 
 @test "an option is suggested only if it is likely to be meant" {
-	suggests 'mean --keep-size, --keep-time or --keep-count?' \
+	suggests 'one of --keep-size, --keep-time, --keep-count' \
 	    bk-ledger set --keep 7d app
 	suggests 'mean --follow or --number?' bk-read --tail app
 	suggests "'hub-pub --keep'" bk-read --keep-time 7d app
