@@ -3,4 +3,4 @@
 # test: t/unit/client/log/truncate_faults.c
 # case: finishing a deletion deletes only the ledgers of that log
 # expect: another name is unknown
-s/if (!bk_bytes_equal(bk_ledger_log_name/if (false \&\& !bk_bytes_equal(bk_ledger_log_name/
+s/if (s->name != NULL &&$/if (false \&\&/
