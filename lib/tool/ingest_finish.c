@@ -152,10 +152,7 @@ drain_wait(void *arg, int fd)
 	int64_t idle = BK_FOREVER, now;
 	struct stat st;
 
-	/* If the input stays idle for DRAIN_IDLE, rename the temporary file to
-	 * the --unacked file now, so that the user can see the input saved so
-	 * far. The rename normally happens at the end of the input, but an idle
-	 * input may never end. */
+	/* An idle input may never end, so let the user see the input saved so far. */
 	if (f->signo == 0 &&
 	    !bk_interrupt_wait(fd, POLLIN, bk_clock_now() + DRAIN_IDLE))
 		bk_unacked_publish(f->unacked);
@@ -186,30 +183,6 @@ is_success(const struct bk_ingest *f)
 	return (exit_status(f) == EX_OK && bk_ingest_signal(f) == 0);
 }
 
-/*
- * Return whether to back up the previous content of the --unacked file before
- * replacing it. That content may be the input of this run, as in "cat FILE |
- * bk-add --unacked FILE". Any part that did not reach this program would then
- * be lost. A backup is therefore made if the first input file was unreadable,
- * if an input pipe delivered nothing, or if a signal interrupted the reading of
- * a pipe.
- */
-static bool
-may_need_previous(const struct bk_ingest *f)
-{
-	struct pollfd signals = {bk_interrupt_fd(), POLLIN, 0};
-	int status = bk_input_exit(f->input);
-
-	if (bk_input_read(f->input) == 0 &&
-	    (status == EX_NOINPUT || status == EX_IOERR ||
-		(f->reads_pipe && !f->has_rest)))
-		return (true);
-	/* Request a backup after a signal, even if the signal is still queued.
-	 * A signal such as SIGINT may also have killed the writer of the input
-	 * pipe before it had written everything. */
-	return (f->reads_pipe && (f->signo != 0 || poll(&signals, 1, 0) == 1));
-}
-
 /* Complete and close the --unacked file. Returns false after an I/O error. */
 static bool
 save_unread(struct bk_ingest *f)
@@ -220,7 +193,7 @@ save_unread(struct bk_ingest *f)
 	if (f->unacked == NULL)
 		return (true);
 	bk_input_drain(f->input, is_success(f), &ops, f);
-	closed = bk_unacked_close(f->unacked, may_need_previous(f));
+	closed = bk_unacked_close(f->unacked);
 	f->unacked = NULL;
 	return (closed == 0 && bk_input_exit(f->input) != EX_IOERR);
 }

@@ -17,8 +17,6 @@ struct bk_ingest {
 	/* Timer that resumes reading from ops.next(). Reading pauses after
 	 * every SLICE_BYTES so that the event loop can send the data. */
 	struct bk_timer *next_slice;
-	/* True if --unacked was given and an input is a pipe or a socket. */
-	bool reads_pipe;
 	struct bk_unacked *unacked; /* NULL without --unacked */
 	/* An entry or message that was read but not yet accepted by
 	 * ops.add(). */

@@ -1,9 +1,8 @@
 /*
  * unacked.c - writes the --unacked file.
  *
- * The old content of the file may be the input, as in "cat FILE | bk-add
- * --unacked FILE". A file that is not empty is therefore replaced through a
- * temporary file.
+ * The old content of the file may be the only copy of an earlier run's input. It
+ * is therefore renamed, or else appended to, but never overwritten.
  */
 #include "tool/unacked.h"
 
@@ -16,28 +15,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <unistd.h>
-
-#define TEMPORARY_MAX (PATH_MAX + 16)
 
 struct bk_unacked {
 	const char *path;
 	const struct bk_framing_spec *framing;
 	int fd;
-	/* Descriptor for reading the content that the --unacked file had before
-	 * this run, or -1. */
-	int old_fd;
-	struct stat old; /* The file's status when it was opened. */
-	/* The --unacked path with symbolic links resolved. */
-	char target[PATH_MAX];
-	/* Path of the temporary file that `fd` writes to, or "" if `fd` writes
-	 * directly to the --unacked file. */
-	char temporary[TEMPORARY_MAX];
-	/* True if the temporary file can be renamed over `target`. The two
-	 * files must be in the same directory and have the same owner and
-	 * mode. */
-	bool renamable;
+	/* If not NULL, this temporary file collects the input until it is appended
+	 * to `fd`. The file of `fd` may be feeding the input pipe, as in "cat LINK |
+	 * bk-add --unacked LINK", and would otherwise grow without end. */
+	FILE *spool;
+	bool reads_pipe;
+	bool has_begun; /* True once the old content has been dealt with. */
 	bool regular;
 	bool written;
 	int error; /* errno of the first failure */
@@ -49,10 +38,87 @@ struct bk_unacked {
 	size_t tail_len; /* Bytes in `tail`, at most the delimiter's length. */
 };
 
+/* Return standard output or standard error if it is the regular file `path`, or
+ * else -1. */
+static int
+standard_stream(const char *path)
+{
+	struct stat st, stream;
+
+	if (stat(path, &st) == -1 || !S_ISREG(st.st_mode))
+		return (-1);
+	for (int fd = STDERR_FILENO; fd >= STDOUT_FILENO; fd--)
+		if (fstat(fd, &stream) == 0 && stream.st_dev == st.st_dev &&
+		    stream.st_ino == st.st_ino)
+			return (fd);
+	return (-1);
+}
+
+/* A standard stream must share its file offset, or its later output would
+ * overwrite the entries. */
 static int
 open_file(const char *path)
 {
-	return (open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666));
+	int stream = standard_stream(path);
+
+	if (stream != -1 && lseek(stream, 0, SEEK_END) != -1)
+		return (fcntl(stream, F_DUPFD_CLOEXEC, 0));
+	return (open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+}
+
+/* Like rename(), but fail with EEXIST if `to` exists. */
+static int
+rename_to_new(const char *from, const char *to)
+{
+	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
+		return (0);
+	/* NFS does not support the flag. */
+	if (errno != EINVAL || link(from, to) == -1)
+		return (-1);
+	return (unlink(from));
+}
+
+/* If `path` is a non-empty regular file, rename it to the first free PATH.N. */
+static void
+set_aside(const char *path)
+{
+	char name[PATH_MAX + 16];
+	struct stat st;
+	unsigned n = 0;
+	int result;
+
+	if (lstat(path, &st) == -1 || !S_ISREG(st.st_mode) || st.st_size == 0)
+		return;
+	do
+		(void)snprintf(name, sizeof(name), "%s.%u", path, ++n);
+	while ((result = rename_to_new(path, name)) == -1 && errno == EEXIST);
+	if (result == 0)
+		bk_log(BK_LOG_WARNING,
+		    "%s: renamed to %s, because it holds input that an earlier "
+		    "run did not store; resend that file, and then remove it",
+		    path, name);
+	else
+		bk_log(BK_LOG_WARNING,
+		    "%s: holds input that an earlier run did not store, and "
+		    "cannot be renamed: %s; appending to it",
+		    path, strerror(errno));
+}
+
+/* Resolve the path anew, because another run may have filled or renamed the
+ * file. If that fails, the file that is already open remains in use. */
+static void
+reopen(struct bk_unacked *u)
+{
+	int fd;
+
+	u->has_begun = true;
+	if (!u->regular)
+		return;
+	set_aside(u->path);
+	if ((fd = open_file(u->path)) == -1)
+		return;
+	(void)close(u->fd);
+	u->fd = fd;
 }
 
 static bool
@@ -70,10 +136,14 @@ is_input(const char *path, const struct bk_input_spec *input)
 struct bk_unacked *
 bk_unacked_open(const char *path, const struct bk_input_spec *input)
 {
+	bool reads_pipe = bk_input_has_pipe(input);
 	struct bk_unacked *u;
+	struct stat st;
 
 	if (is_input(path, input))
 		return (NULL);
+	if (!reads_pipe)
+		set_aside(path);
 	if ((u = calloc(1, sizeof(*u))) == NULL ||
 	    (u->fd = open_file(path)) == -1) {
 		bk_log(BK_LOG_ERROR, "%s: %s", path, strerror(errno));
@@ -82,77 +152,105 @@ bk_unacked_open(const char *path, const struct bk_input_spec *input)
 	}
 	u->path = path;
 	u->framing = &input->framing;
-	u->regular = fstat(u->fd, &u->old) == 0 && S_ISREG(u->old.st_mode);
-	u->old_fd = -1;
-	if (u->regular && u->old.st_size > 0)
-		u->old_fd = open(path, O_RDONLY | O_CLOEXEC);
+	u->regular = fstat(u->fd, &st) == 0 && S_ISREG(st.st_mode);
+	u->reads_pipe = reads_pipe;
+	u->has_begun = !reads_pipe;
 	/* Check again that the --unacked file is not also an input file. The
 	 * earlier check could not detect this if the file did not exist until
 	 * it was created above. */
 	if (!is_input(path, input))
 		return (u);
-	(void)bk_unacked_close(u, false);
+	(void)bk_unacked_close(u);
 	return (NULL);
 }
 
-static int
-open_temporary(char name[TEMPORARY_MAX], const char *prefix, const char *suffix)
+void
+bk_unacked_begin(struct bk_unacked *u)
 {
-	int fd;
-
-	(void)snprintf(name, TEMPORARY_MAX, "%s%s", prefix, suffix);
-	if ((fd = mkostemp(name, O_CLOEXEC)) == -1)
-		name[0] = '\0';
-	return (fd);
+	if (!u->has_begun)
+		reopen(u);
 }
 
-static int
-open_in_tmpdir(char name[TEMPORARY_MAX])
+/* Return how many bytes were written. If that is less than `len`, errno is set. */
+static size_t
+write_fully(int fd, const void *data, size_t len)
 {
-	const char *tmpdir = getenv("TMPDIR");
+	size_t done = 0;
 
-	return (open_temporary(name, tmpdir != NULL ? tmpdir : P_tmpdir,
-	    "/unacked.XXXXXX"));
+	while (done < len) {
+		ssize_t n = write(fd, (const char *)data + done, len - done);
+
+		if (n >= 0)
+			done += (size_t)n;
+		else if (errno != EINTR)
+			break;
+	}
+	return (done);
 }
 
-/* Open the file to which the unacknowledged input is written. If the --unacked
- * file is a non-empty regular file, open a temporary file; otherwise open the
- * --unacked file itself. The path is resolved anew, because the --unacked file
- * may have been moved or deleted since the program started. */
-static int
-open_output(struct bk_unacked *u)
+void
+bk_unacked_publish(struct bk_unacked *u)
 {
-	struct stat st;
-	int fd;
+	char block[BUFSIZ];
+	off_t offset = 0;
+	ssize_t n;
 
-	if (stat(u->path, &st) == -1 || !S_ISREG(st.st_mode) || st.st_size == 0)
-		return (open_file(u->path));
-	if (realpath(u->path, u->target) == NULL ||
-	    (fd = open_temporary(u->temporary, u->target, ".XXXXXX")) == -1)
-		return (open_in_tmpdir(u->temporary));
-	u->renamable = st.st_nlink == 1 &&
-	    fchown(fd, st.st_uid, st.st_gid) == 0 &&
-	    fchmod(fd, st.st_mode & 07777) == 0;
-	return (fd);
+	if (u->spool == NULL)
+		return;
+	while (
+	    (n = pread(fileno(u->spool), block, sizeof(block), offset)) > 0 &&
+	    write_fully(u->fd, block, (size_t)n) == (size_t)n)
+		offset += n;
+	if (n != 0)
+		u->error = errno;
+	(void)fclose(u->spool);
+	u->spool = NULL;
 }
 
 static void
 write_all(struct bk_unacked *u, const void *data, size_t len)
 {
-	if (!u->written && u->regular) {
-		(void)close(u->fd);
-		if ((u->fd = open_output(u)) == -1)
-			u->error = errno;
-	}
-	u->written = true;
-	for (size_t done = 0; u->error == 0 && done < len;) {
-		ssize_t n = write(u->fd, (const char *)data + done, len - done);
+	size_t done = 0;
 
-		if (n >= 0)
-			done += (size_t)n;
-		else if (errno != EINTR)
-			u->error = errno;
-	}
+	if (u->spool != NULL &&
+	    (done = write_fully(fileno(u->spool), data, len)) < len)
+		bk_unacked_publish(u);
+	if (u->error == 0 &&
+	    write_fully(u->fd, (const char *)data + done, len - done) <
+		len - done)
+		u->error = errno;
+}
+
+/* Return whether the file, which has `size` bytes, ends inside a line. */
+static bool
+lacks_delimiter(const struct bk_unacked *u, off_t size)
+{
+	size_t n = u->framing->delim_len;
+	char tail[BK_DELIM_MAX];
+	bool lacks;
+	int fd;
+
+	if (u->framing->how != BK_FRAME_DELIM ||
+	    (fd = open(u->path, O_RDONLY | O_CLOEXEC)) == -1)
+		return (false);
+	lacks = pread(fd, tail, n, size - (off_t)n) != (ssize_t)n ||
+	    memcmp(tail, u->framing->delim, n) != 0;
+	(void)close(fd);
+	return (lacks);
+}
+
+static void
+begin_writing(struct bk_unacked *u)
+{
+	struct stat st;
+
+	reopen(u);
+	if (!u->regular || fstat(u->fd, &st) == -1 || st.st_size == 0)
+		return;
+	if (u->reads_pipe && standard_stream(u->path) == -1)
+		u->spool = tmpfile();
+	if (lacks_delimiter(u, st.st_size))
+		write_all(u, u->framing->delim, u->framing->delim_len);
 }
 
 /* When the data switches to another input file, write a delimiter if the
@@ -180,9 +278,12 @@ int
 bk_unacked_put(struct bk_unacked *u, size_t source, struct bk_bytes bytes)
 {
 	if (bytes.len > 0) {
+		if (!u->written)
+			begin_writing(u);
 		if (u->framing->how == BK_FRAME_DELIM)
 			separate_sources(u, source, bytes);
 		write_all(u, bytes.data, bytes.len);
+		u->written = true;
 	}
 	return (u->error == 0 ? 0 : -1);
 }
@@ -201,17 +302,6 @@ bk_unacked_put_item(struct bk_unacked *u, size_t source,
 	bk_buf_fini(&b);
 }
 
-/* Return whether the --unacked file still has the content that it had before
- * this run. */
-static bool
-is_stale(const struct bk_unacked *u)
-{
-	struct stat st;
-
-	return (u->regular && u->old.st_size > 0 && stat(u->path, &st) == 0 &&
-	    st.st_ino == u->old.st_ino && st.st_size == u->old.st_size);
-}
-
 /* Errors are ignored, because a directory without read permission cannot be synced. */
 static void
 sync_name(const char *path)
@@ -222,113 +312,23 @@ sync_name(const char *path)
 		(void)bk_dir_sync_parent(target);
 }
 
-void
-bk_unacked_publish(struct bk_unacked *u)
-{
-	if (!u->renamable || u->error != 0)
-		return;
-	u->renamable = false;
-	if (fsync(u->fd) == -1)
-		u->error = errno;
-	if (u->error != 0 || rename(u->temporary, u->target) == -1)
-		return;
-	u->temporary[0] = '\0';
-	sync_name(u->target);
-}
-
-/* Copy the content of `from` to `to`, then sync and close `to`. Returns 0 or an
- * errno value. If `to` is -1, as after a failed open(), returns the current
- * errno. */
-static int
-copy_file(int from, int to)
-{
-	off_t offset = 0;
-	ssize_t n;
-	int error;
-
-	if (to == -1)
-		return (errno);
-	do
-		n = sendfile(to, from, &offset, INT_MAX);
-	while (n > 0 || (n == -1 && errno == EINTR));
-	error = n == 0 && fsync(to) == 0 ? 0 : errno;
-	(void)close(to);
-	return (error);
-}
-
-/* Copy what the --unacked file held before this run to a new file, and log the
- * name of the copy. Returns 0 or an errno value. */
-static int
-keep_old(const struct bk_unacked *u)
-{
-	char name[TEMPORARY_MAX];
-	int fd = open_temporary(name, u->path, ".old.XXXXXX");
-	int error = copy_file(u->old_fd, fd != -1 ? fd : open_in_tmpdir(name));
-
-	if (error == 0)
-		sync_name(name);
-	if (error == 0)
-		bk_log(BK_LOG_ERROR,
-		    "%s: the previous content of this --unacked file is "
-		    "backed up in %s, because this run may not have "
-		    "resent all of it; to resend that content, use the "
-		    "backup as the input",
-		    u->path, name);
-	else
-		bk_log(BK_LOG_ERROR,
-		    "%s: left unchanged, because the previous content of "
-		    "this --unacked file cannot be backed up: %s; to "
-		    "resend that content, retry with only this file as "
-		    "the input",
-		    u->path, strerror(error));
-	if (error != 0 && name[0] != '\0')
-		(void)unlink(name);
-	return (error);
-}
-
 int
-bk_unacked_close(struct bk_unacked *u, bool keep_previous)
+bk_unacked_close(struct bk_unacked *u)
 {
-	bool complete;
-	int error = 0;
+	int error;
 
 	if (u == NULL)
 		return (0);
-	if (u->old_fd != -1) {
-		if (keep_previous)
-			error = keep_old(u);
-		(void)close(u->old_fd);
-	}
-	if (error == 0 && !u->written && u->error == 0 && is_stale(u)) {
-		write_all(u, "", 0);
-		/* If no temporary file could be created, truncate the file in
-		 * place. */
-		if (u->fd == -1 && (u->fd = open_file(u->path)) != -1)
-			u->error = ftruncate(u->fd, 0) == 0 ? 0 : errno;
-	}
-	if (error == 0)
-		bk_unacked_publish(u);
-	if (u->error == 0 && u->written && u->regular && fsync(u->fd) == -1)
+	bk_unacked_begin(u);
+	bk_unacked_publish(u);
+	if (u->written && u->regular && fsync(u->fd) == -1 && u->error == 0)
 		u->error = errno;
 	/* This run may have created the file. */
 	if (u->written && u->regular)
 		sync_name(u->path);
-	if (u->error != 0)
-		error = u->error;
-	complete = u->error == 0 && u->temporary[0] != '\0';
-	if (complete && error == 0)
-		error = copy_file(u->fd,
-		    open(u->path, O_WRONLY | O_TRUNC | O_CLOEXEC));
-	if (u->fd != -1 && close(u->fd) == -1 && error == 0)
-		error = errno;
-	if (complete && error != 0)
-		bk_log(BK_LOG_ERROR,
-		    "%s: cannot be replaced: %s; resend the "
-		    "unacknowledged input from the temporary file %s",
-		    u->path, strerror(error), u->temporary);
-	else if (u->temporary[0] != '\0')
-		(void)unlink(u->temporary);
-	if (!complete && error != 0 && (u->written || u->error != 0))
+	if (close(u->fd) == -1 && u->written && u->error == 0)
+		u->error = errno;
+	if ((error = u->error) != 0)
 		bk_log(BK_LOG_ERROR,
 		    "%s: cannot save the unacknowledged input: %s; "
 		    "resend it from its source",

@@ -439,6 +439,7 @@ reports_recovery() {
 	    "bk-add: nowhere: No such file or directory" ]
 	[ "$(bk-read t)" = one ]
 	[ "$(cat rest)" = $'two\nthree' ]
+	rm rest
 	run --separate-stderr -74 bk-add --unacked rest t one folder two
 	[ "$(without_slow_bookies <<<"$stderr")" = "bk-add: folder: Is a directory" ]
 	[ "$(cat rest)" = two ]
@@ -566,14 +567,13 @@ handles_sigterm() {
 }
 
 # bats test_tags=quick,store:local
-@test "the --unacked file is synced, and replaces an older one only after that" {
-	local calls=(strace -f -y -o trace -e 'trace=fsync,/^rename')
+@test "the --unacked file is synced, and the next run keeps its lines" {
+	local calls=(strace -f -y -o trace -e trace=fsync)
 	run -78 "${calls[@]}" bk-add --unacked saved --cluster invalid t < <(seq 3)
 	seq 3 | cmp - saved
 	grep -q 'fsync([0-9]*<.*/saved>) *= 0' trace
 	grep -q "fsync([0-9]*<$(realpath .)>) *= 0" trace
 	run -78 "${calls[@]}" bk-add --unacked saved --cluster invalid t < <(seq 4)
 	seq 4 | cmp - saved
-	grep -B 1 ' rename' trace | grep -q 'fsync([0-9]*<.*saved.*>) *= 0'
-	grep -A 1 ' rename' trace | grep -q "fsync([0-9]*<$(realpath .)>) *= 0"
+	seq 3 | cmp - saved.1
 }

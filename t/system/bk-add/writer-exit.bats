@@ -334,23 +334,58 @@ pause_rollover() {
 		cmp stored input
 		[ ! -s rest ]
 	done
+	cmp rest.1 input
+	cmp rest.2 input
 }
 
-@test "replacing the --unacked file preserves its links and mode" {
-	export BK_CLUSTER=local:$dir/none TMPDIR=$dir/files
-	# No temporary file fits beside this name, as in an unwritable directory.
-	long=$(printf %0255d 0)
-	mkdir files
-	seq 200000 | tee files/{plain,target,linked,"$long"} >input
-	chmod 640 files/*
-	ln -s target files/symlink
-	ln files/linked files/hardlink
-	stat -c '%n %A %h' files/* >before
-	for file in files/{plain,symlink,hardlink,"$long"}; do
-		run -66 sh -c "sed 1d $file | bk-add --unacked $file t"
-		sed 1d input | cmp - "$file"
+@test "each run renames a non-empty --unacked file, and creates a private one" {
+	region
+	umask 022
+	echo mine >rest.2
+	for program in bk-add hub-pub; do
+		run -66 $program --cluster "local:$dir/none" --unacked rest t missing - <<<$program
 	done
-	stat -c '%n %A %h' files/* | diff before -
+	run -0 bk-add --unacked rest -m stored t
+	[[ $output = *'rest: renamed to rest.3, because'* ]]
+	run -0 bk-add --unacked rest -m stored t
+	[[ $output != *renamed* ]]
+	[ "$(grep -H '' rest* | xargs)" = 'rest.1:bk-add rest.2:mine rest.3:hub-pub' ]
+	[ "$(stat -c %a rest rest.1 rest.3 | xargs)" = '600 600 600' ]
+}
+
+@test "an --unacked file is appended to through a link, or if it cannot be renamed" {
+	export BK_CLUSTER=local:$dir/none
+	# No suffix fits after this name, so renaming fails as in an unwritable directory.
+	long=$(printf %0255d 0)
+	seq 200000 | tee target "$long" >input
+	ln -s target symlink
+	for file in symlink "$long"; do
+		# The limit stops a run that keeps reading what it has appended.
+		run -66 sh -c "ulimit -f 20000; cat $file | bk-add --unacked $file t"
+		cat input input | cmp - "$file"
+	done
+	[[ $output = *'cannot be renamed: File name too long; appending to it'* ]]
+	printf unended >target
+	run -66 bk-add --unacked symlink t <<<next
+	[ "$(cat target)" = $'unended\nnext' ]
+	[ -L symlink ]
+}
+
+@test "--unacked /dev/stderr shares a file with earlier and later diagnostics" {
+	export BK_CLUSTER=local:$dir/none
+	run -0 sh -c '{ echo before >&2; seq 3 | bk-add --unacked /dev/stderr t
+	    echo after >&2; } 2>errors'
+	[ "$(grep -v '^bk-add: ' errors | xargs)" = 'before 1 2 3 after' ]
+}
+
+@test "a run keeps the lines that an overlapping run has saved in its --unacked file" {
+	cluster
+	start_idle t
+	run -66 bk-add --cluster "local:$dir/none" --unacked rest t <<<other
+	exec 7>&-
+	await w
+	[ "$status" -eq 0 ]
+	[ "$(cat rest)" = other ]
 }
 
 @test "SIGKILL leaves the old content of the --unacked file" {
@@ -358,7 +393,7 @@ pause_rollover() {
 	echo old >rest
 	start_idle t
 	stop w KILL
-	[ "$(cat rest*)" = old ]
+	[ "$(cat rest.1)" = old ]
 }
 
 # terminate_piped PROGRAM COMMAND: sends SIGTERM to a writer that reads "input"
@@ -398,19 +433,8 @@ terminate_piped() {
 		start_writer pipe bk-add t
 		stop w $signal
 		[ ! -s rest ]
-		grep -o 'rest\.old\.[[:alnum:]]*' w.log >>copies
 	done
-	[ "$(xargs cat <copies | xargs)" = 'one TERM one INT' ]
-}
-
-@test "the temporary file is kept if the --unacked file cannot be overwritten" {
-	export BK_CLUSTER=local:$dir/none
-	seq 500000 >input
-	echo old >rest
-	ln rest link
-	# The input exceeds a pipe's capacity, so the writer is saving it when cat ends.
-	run -74 sh -c '{ cat input; rm rest; mkdir rest; } | bk-add --unacked rest t'
-	cmp input "${output##* }"
+	[ "$(cat rest.1 rest.2 | xargs)" = 'one TERM one INT' ]
 }
 
 @test "an unreadable input does not destroy the previous --unacked file" {
@@ -420,9 +444,8 @@ terminate_piped() {
 		for operand in mistyped directory; do
 			seq 5 >rest
 			run ! $program -q --unacked rest t $operand
-			[[ $output = *"backed up in $(echo rest.old.*)"* ]]
-			seq 5 | cmp - rest.old.*
-			rm rest.old.*
+			seq 5 | cmp - rest.1
+			rm rest.1
 		done
 	done
 }
@@ -431,14 +454,5 @@ terminate_piped() {
 	seq 5 >rest
 	false | bk-add --unacked rest t
 	[ ! -s rest ]
-	seq 5 | cmp - rest.old.*
-}
-
-@test "a previous --unacked file that cannot be copied is left unchanged" {
-	export BK_CLUSTER=local:$dir/none
-	seq 5000 >rest
-	run -74 bash -c 'ulimit -f 1; bk-add --unacked rest t mistyped'
-	[[ $output = *'rest: left unchanged'* ]]
-	[[ $output != *'from its source'* ]]
-	seq 5000 | cmp - rest
+	seq 5 | cmp - rest.1
 }
