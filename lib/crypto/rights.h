@@ -7,9 +7,12 @@
  *	admin                               list and configure a hub's topics
  *	monitor                             the part of admin that changes nothing
  *	relay                               send hub-to-hub requests
+ *	own                                 append to and read the peer's own logs
+ *	max-sessions=N max-logs=N max-watches=N   limits at a gate
  *
  * NAME (a named log) and TOPIC are literal names or shell patterns. A peer with
- * no listed rights has all rights.
+ * no listed rights has all rights. The own logs of the peer HOST are WORD.HOST,
+ * and WORD.HOST.* with the host's dots as underscores; WORD has no dot.
  */
 #ifndef BK_RIGHTS_H
 #define BK_RIGHTS_H
@@ -18,6 +21,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 enum bk_right {
 	BK_MAY_ADD,
@@ -32,9 +36,21 @@ enum bk_right {
 	BK_NRIGHTS
 };
 
+enum bk_key_limit {
+	BK_MAX_SESSIONS,
+	BK_MAX_LOGS,
+	BK_MAX_WATCHES,
+	BK_NKEY_LIMITS
+};
+
+#define BK_HOST_MAX 64 /* Maximum length of the name of a peer with `own`. */
+
 struct bk_rights {
 	struct bk_grant *all;
 	size_t n;
+	/* The peer's name if it has the right `own`, otherwise NULL. */
+	char *host;
+	uint32_t limits[BK_NKEY_LIMITS]; /* 0 if the limit is not given. */
 };
 
 /* Parse a list of rights, modifying `text`. Returns 0, or -1 with errno. EINVAL
@@ -42,7 +58,24 @@ struct bk_rights {
  * takes none. If a pattern is valid but probably not what was meant, *mistake is
  * set to a static message. */
 int bk_rights_parse(struct bk_rights *r, char *text, const char **mistake);
+/* Like bk_rights_parse(), but also accept `own` if `host`, the peer's name, is
+ * valid. */
+int bk_rights_parse_for(struct bk_rights *r, const char *host, char *text,
+    const char **mistake);
 void bk_rights_fini(struct bk_rights *r);
+/* Return whether the peer may only append to the logs for which it has `add`.
+ * That applies to a peer with `own`, unless it also has `admin`. */
+bool bk_rights_append_only(const struct bk_rights *r);
+/* Return the limit that r gives. The default is 1,000 sessions, 100,000 logs
+ * and 100,000 watches for a peer with `own`, and UINT32_MAX for other peers. */
+uint32_t bk_rights_limit(const struct bk_rights *r, enum bk_key_limit limit);
+/* Return the word for a right or a limit, such as "add" or "max-logs". */
+const char *bk_right_name(enum bk_right right);
+const char *bk_key_limit_name(enum bk_key_limit limit);
+/* Return whether `host` can be the name of a peer with `own`. */
+bool bk_host_name_valid(const char *host);
+/* Return whether some log would be an own log of both hosts. */
+bool bk_own_logs_overlap(const char *host, const char *other);
 /* Return whether r grants a right for the topic or named log `name`. If `name`
  * is empty, return whether the right is granted for all topics or named
  * logs. */
@@ -52,7 +85,7 @@ bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
 bool bk_rights_include(const struct bk_rights *r,
     const struct bk_rights *other);
 /* Return whether r contains a grant of `right` that is limited to a name
- * pattern, such as "read=logs-*". */
+ * pattern, such as "read=logs-*", or to the peer's own logs. */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);
 /* Iterate over the name patterns for which r grants `right`. Return the pattern
  * with this index, counting from 0, or NULL if there are no more patterns. */

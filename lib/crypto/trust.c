@@ -137,8 +137,8 @@ parse_line(struct lines *l, char *rest, unsigned number, const char **missing)
 	}
 	*missing =
 	    "invalid right; expected add[=NAME], read[=NAME], "
-	    "publish[=TOPIC], subscribe[=TOPIC], monitor, admin or relay";
-	if (bk_rights_parse(&line.rights, rest, &line.mistake) == -1)
+	    "publish[=TOPIC], subscribe[=TOPIC], own, monitor, admin or relay";
+	if (bk_rights_parse_for(&line.rights, name, rest, &line.mistake) == -1)
 		return (-1);
 	if (line.rights.n == 0 && sign < end)
 		line.mistake = lists_rights(sign + 1) ?

@@ -3,16 +3,14 @@
 
 #include "bk-add/writer/conf/host.h"
 
-#include <sodium.h>
+#include "crypto/hashed_name.h"
+
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/param.h>
+#include <string.h>
 
-#define HASH_DIGITS 16
 /* The length of an altered value that keeps only one byte of the original. */
-#define VALUE_MIN (HASH_DIGITS + 2)
-#define PLAIN \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+#define VALUE_MIN (BK_NAME_HASH_DIGITS + 2)
 
 /* Copy `value` to `out` with its slashes replaced. Return false if it exceeds
  * `max` bytes or cannot be part of a name. A dot in a directory's name is
@@ -33,25 +31,6 @@ copy_unaltered(const char *value, size_t max, bool leads, char *out)
 	return (bk_named_log_valid(leads ? out : name));
 }
 
-/* Write a valid form of `value` and its hash, in at most `max` bytes. */
-static void
-put_altered(const char *value, size_t max, char *out)
-{
-	uint8_t hash[crypto_generichash_BYTES_MIN];
-	size_t len = MIN(strlen(value), max - HASH_DIGITS - 1);
-
-	for (size_t i = 0; i < len; i++)
-		out[i] = (char)(strchr(PLAIN, value[i]) ? value[i] : '_');
-	if (len == 0 || *out == '.' || *out == '-')
-		*out = '_';
-	len = MAX(len, 1);
-	out[len] = '-';
-	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)value,
-	    strlen(value), NULL, 0);
-	(void)sodium_bin2hex(out + len + 1, HASH_DIGITS + 1, hash,
-	    HASH_DIGITS / 2);
-}
-
 /* Write a form of `value` that has at most `max` bytes. Set `leads` if the name
  * starts with the value. With `dotless`, each dot becomes an underscore, so a
  * value with an underscore of its own is altered. */
@@ -60,7 +39,7 @@ put_value(const char *value, size_t max, bool leads, bool dotless, char *out)
 {
 	if ((dotless && strchr(value, '_') != NULL) ||
 	    !copy_unaltered(value, max, leads, out))
-		put_altered(value, max, out);
+		bk_hashed_name(value, max, out);
 	while (dotless && (out = strchr(out, '.')) != NULL)
 		*out = '_';
 }

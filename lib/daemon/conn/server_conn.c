@@ -114,6 +114,20 @@ peer_line(struct bk_server_conn *c)
 	return (c->line);
 }
 
+const struct bk_peer_line *
+bk_server_conn_peer(struct bk_server_conn *c)
+{
+	return (is_exempt(c) ? NULL : peer_line(c));
+}
+
+bool
+bk_server_conn_is_append_only(struct bk_server_conn *c)
+{
+	const struct bk_peer_line *line = bk_server_conn_peer(c);
+
+	return (line != NULL && bk_rights_append_only(&line->rights));
+}
+
 bool
 bk_server_conn_has_right(struct bk_server_conn *c, enum bk_right right,
     struct bk_bytes name)

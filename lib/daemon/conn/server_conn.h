@@ -65,6 +65,11 @@ bool bk_server_conn_has_named_right(struct bk_server_conn *c,
  * pattern "" stands for all names. */
 const char *bk_server_conn_right_pattern(struct bk_server_conn *c,
     enum bk_right right, size_t index);
+/* Return the peer's name, key and rights, or NULL if it is exempt or unknown. The
+ * result is valid until control returns to the event loop. */
+const struct bk_peer_line *bk_server_conn_peer(struct bk_server_conn *c);
+/* Return whether the peer may only append; see bk_rights_append_only(). */
+bool bk_server_conn_is_append_only(struct bk_server_conn *c);
 /* Return whether the peer has all rights. That is the case if there is no peers
  * file, if the connection uses a Unix socket, or if the peer's line in the file
  * lists no rights. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 static struct bk_rights rights;
+static const char *host;
 
 static int
 parse(const char *words)
@@ -15,7 +16,7 @@ parse(const char *words)
 	if (text == NULL)
 		abort();
 	bk_rights_fini(&rights);
-	r = bk_rights_parse(&rights, text, &(const char *){NULL});
+	r = bk_rights_parse_for(&rights, host, text, &(const char *){NULL});
 	free(text);
 	return (r);
 }
@@ -24,6 +25,54 @@ static bool
 may(enum bk_right right, const char *name)
 {
 	return (bk_rights_allow(&rights, right, bk_text_bytes(name)));
+}
+
+static void
+test_own(void)
+{
+	static const char *const foreign[] = {"", "a.b", ".a.b", "x.y.a.b",
+	    "web.a.b.c", "web.a_b", "web.a.bc", "web.a_bc.x", "web.a",
+	    "web.a.x"};
+
+	tap_case("own covers the logs that are named after the peer");
+	is_int(parse("own"), -1, "own needs a name");
+	host = "10.0.*";
+	is_int(parse("own"), -1, "a pattern is not a name");
+	host = "a.b";
+	is_int(parse("own=x"), -1, "own takes no pattern");
+	is_int(parse("own"), 0, "own is valid");
+	ok(may(BK_MAY_ADD, "web.a.b") && may(BK_MAY_READ, "web.a_b.x.log"),
+	    "both forms are allowed");
+	for (size_t i = 0; i < sizeof(foreign) / sizeof(*foreign); i++)
+		ok(!may(BK_MAY_ADD, foreign[i]) &&
+			!may(BK_MAY_READ, foreign[i]),
+		    "'%s' is not allowed", foreign[i]);
+	ok(!may(BK_MAY_PUBLISH, "web.a.b"), "own covers no topic");
+
+	tap_case("a peer with own only appends, unless it has admin");
+	ok(parse("own add") == 0 && bk_rights_append_only(&rights), "own add");
+	ok(parse("own admin") == 0 && !bk_rights_append_only(&rights),
+	    "own admin");
+	ok(parse("add=x") == 0 && !bk_rights_append_only(&rights), "add=x");
+
+	tap_case("limits have defaults only with own");
+	is_int(bk_rights_limit(&rights, BK_MAX_LOGS), UINT32_MAX, "no limit");
+	is_int(parse("own max-logs=7"), 0, "a limit is valid");
+	is_int(bk_rights_limit(&rights, BK_MAX_LOGS), 7, "the given limit");
+	is_int(bk_rights_limit(&rights, BK_MAX_SESSIONS), 1000, "the default");
+	ok(parse("max-logs=0") == -1 && parse("max-logs=1x") == -1 &&
+		parse("max-logs") == -1,
+	    "a limit is a positive number");
+
+	tap_case("hosts overlap if a log would belong to both");
+	ok(bk_own_logs_overlap("a", "a.b") && bk_own_logs_overlap("a.b", "a") &&
+		bk_own_logs_overlap("a.b", "a_b") &&
+		bk_own_logs_overlap("a.b", "a_b.c"),
+	    "these overlap");
+	ok(!bk_own_logs_overlap("a.b", "a.c") &&
+		!bk_own_logs_overlap("a", "ab") &&
+		!bk_own_logs_overlap("a.b", "a.b.c"),
+	    "these do not");
 }
 
 int
@@ -58,6 +107,8 @@ main(void)
 	ok(!bk_rights_allow(&rights, BK_MAY_ADD,
 	       (struct bk_bytes){(const uint8_t *)"orders\0x", 8}),
 	    "the text before a NUL does not count");
+
+	test_own();
 
 	tap_case("invalid rights are rejected");
 	is_int(parse("admin=x"), -1, "admin takes no name");
