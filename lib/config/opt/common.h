@@ -59,7 +59,7 @@ bool bk_common_uncompressed(void);
 	    .env = "BK_CONFIG"}, \
 	{0, "cluster", BK_OPT_TEXT, BK_OPT_CONFIG, \
 	    .value = &(c).cluster, .arg = "URI", \
-	    .help = "metadata store: zk://HOST,.../ROOT or local:DIR", \
+	    .help = "bk://HOST, zk://HOST,.../ROOT or local:DIR", \
 	    .env = "BK_CLUSTER"}, \
 	{0, "auth-file", BK_OPT_TEXT, BK_OPT_CONFIG | BK_OPT_HIDDEN, \
 	    .value = &(c).auth_file, .arg = "FILE", \

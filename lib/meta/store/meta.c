@@ -1,6 +1,8 @@
 /* meta.c - validate metadata store calls and pass them to the backend. */
 #include "meta/store/meta.h"
 
+#include "meta/store/meta_call.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -139,6 +141,41 @@ check_op(const struct bk_meta_op *op)
 	return (BK_EINVAL);
 }
 
+/* Validate a multi. After an error, *failed is the index of the invalid operation. */
+static enum bk_status
+check_multi(const struct bk_meta_op *ops, size_t nops, size_t *failed)
+{
+	enum bk_status status;
+	size_t total = 0;
+
+	for (size_t i = 0; i < nops; i++) {
+		*failed = i;
+		if ((status = check_op(&ops[i])) != BK_OK)
+			return (status);
+		total += ops[i].data.len + strlen(ops[i].path) + OP_OVERHEAD;
+		if (total > BK_NODE_MAX)
+			return (BK_ETOOBIG);
+	}
+	return (BK_OK);
+}
+
+enum bk_status
+bk_meta_call_check(const struct bk_meta_call *call)
+{
+	size_t failed;
+
+	switch (call->kind) {
+	case BK_META_CALL_CREATE:
+		return (check_create(call->path, call->data, call->node));
+	case BK_META_CALL_REMOVE:
+		return (check_below_root(call->path, call->data));
+	case BK_META_CALL_MULTI:
+		return (check_multi(call->ops, call->nops, &failed));
+	default:
+		return (check_request(call->path, call->data));
+	}
+}
+
 void
 bk_meta_ignore(void *arg, enum bk_status status,
     const struct bk_meta_reply *reply)
@@ -262,20 +299,13 @@ void
 bk_meta_multi(struct bk_meta *m, const struct bk_meta_op *ops, size_t nops,
     bk_meta_cb *cb, void *arg)
 {
-	enum bk_status status;
-	size_t total = 0;
+	size_t failed = 0;
+	enum bk_status status = check_multi(ops, nops, &failed);
 
-	for (size_t i = 0; i < nops; i++) {
-		status = check_op(&ops[i]);
-		total += ops[i].data.len + strlen(ops[i].path) + OP_OVERHEAD;
-		if (status == BK_OK && total > BK_NODE_MAX)
-			status = BK_ETOOBIG;
-		if (status != BK_OK) {
-			fail_later(m, status, i, cb, arg);
-			return;
-		}
-	}
-	m->ops->multi(m, ops, nops, cb, arg);
+	if (status != BK_OK)
+		fail_later(m, status, failed, cb, arg);
+	else
+		m->ops->multi(m, ops, nops, cb, arg);
 }
 
 void

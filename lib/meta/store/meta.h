@@ -4,8 +4,8 @@
  * The store offers a subset of ZooKeeper: a tree of versioned nodes,
  * compare-and-set, atomic multi-operations ("multi"), sequential nodes,
  * ephemeral nodes tied to a session, watches and sync. The backends are
- * ZooKeeper (meta_zk.c), the embedded store (meta_lmdb.c) and, in tests, a
- * simulator.
+ * ZooKeeper (meta_zk.c), the embedded store (meta_lmdb.c), a connection to a gate
+ * (meta_gate.c) and, in tests, a simulator.
  *
  * node.h has a blocking form of each call, which most code uses.
  *
@@ -51,6 +51,7 @@
 #define BK_META_LOADING "-bk/loading"
 
 struct bk_meta;
+struct bk_trust;
 
 enum bk_node_kind {
 	BK_NODE_PERSISTENT,
@@ -99,7 +100,8 @@ enum bk_watch_event {
 	BK_WATCH_CHANGED,
 	BK_WATCH_DELETED,
 	BK_WATCH_CHILDREN,
-	BK_WATCH_SESSION, /* the session ended; set the watch again */
+	/* The session, or the connection to a gate, ended. Set the watch again. */
+	BK_WATCH_SESSION,
 };
 
 /* A watch callback. A watch fires at most once and must then be set again.
@@ -192,8 +194,12 @@ struct bk_meta_ops {
  * struct. */
 struct bk_meta {
 	const struct bk_meta_ops *ops;
-	const char *kind; /* "zookeeper", "embedded", "simulated" */
+	const char *kind; /* "zookeeper", "embedded", "gate", "simulated" */
 	const char *dir;  /* The directory of an embedded store, or NULL. */
+	/* A gate has said that it serves an embedded store, and how many bookies the
+	 * cluster has, whether or not they run. */
+	bool serves_embedded;
+	uint32_t nbookies;
 	/* Called when the connection state changes. May be NULL. */
 	bk_meta_state_cb *on_state;
 	void *state_arg;
@@ -204,9 +210,9 @@ struct bk_meta {
 /* The location of a cluster's metadata, parsed from a URI such as the value of
  * the environment variable BK_CLUSTER. */
 struct bk_cluster_uri {
-	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL } kind;
-	char *hosts; /* ZooKeeper servers, as in "h1:2181,h2:2181" */
-	/* The ledgers root path. It is "/ledgers" for a "local:" URI. */
+	enum { BK_CLUSTER_ZK, BK_CLUSTER_LOCAL, BK_CLUSTER_GATE } kind;
+	char *hosts; /* ZooKeeper servers or gates, as in "h1:2181,h2:2181" */
+	/* The ledgers root path. It is "/ledgers" for a "local:" or "bk:" URI. */
 	char *root;
 	char *dir; /* the store's directory, for a "local:" URI */
 	/* The layout of the ledger nodes that a "zk+LAYOUT:" URI requires, such
@@ -215,14 +221,14 @@ struct bk_cluster_uri {
 };
 
 /* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers",
- * "metadata-store:zk:h1,h2" or "local:DIR". Return 0, or -1 with a static error
- * message in *why. Free the result with bk_cluster_uri_fini(). */
+ * "metadata-store:zk:h1,h2", "bk://h1,h2:3182" or "local:DIR". Return 0, or -1 with a
+ * static error message in *why. Free the result with bk_cluster_uri_fini(). */
 int bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
     const char **why);
 void bk_cluster_uri_fini(struct bk_cluster_uri *uri);
 
 struct bk_meta_config {
-	/* The ZooKeeper session timeout in ns. The default is 10 s. */
+	/* The session timeout at ZooKeeper or a gate, in ns. The default is 10 s. */
 	int64_t session_timeout;
 	int64_t connect_timeout; /* ns to wait for the first connection */
 	/* Path of a file with ZooKeeper credentials as "user:password", or
@@ -230,6 +236,9 @@ struct bk_meta_config {
 	const char *auth_file;
 	/* A NULL-terminated list of files with further credentials, or NULL. */
 	char *const *more_auth_files;
+	/* Gates only: this program's key and the trusted peers. It must outlive the
+	 * store. */
+	struct bk_trust *trust;
 	/* Embedded store only: if true, commit writes on a worker thread
 	 * instead of the event loop's thread. The daemons set this. */
 	bool own_thread;

@@ -82,10 +82,37 @@ bk_meta_call_new_multi(const struct bk_meta_op *ops, size_t nops,
 void
 bk_meta_call_free(struct bk_meta_call *call)
 {
+	struct bk_meta_premise *premise;
+
 	if (call == NULL)
 		return;
+	while ((premise = call->premises) != NULL) {
+		call->premises = premise->next;
+		free(premise);
+	}
+	free(call->backing);
 	free(call->owned);
 	free(call);
+}
+
+enum bk_status
+bk_meta_call_require(struct bk_meta_call *call, const char *path,
+    const struct bk_node_stat *seen)
+{
+	size_t size = strlen(path) + 1;
+	struct bk_meta_premise *premise = calloc(1, sizeof(*premise) + size);
+
+	if (premise == NULL)
+		return (BK_ENOMEM);
+	memcpy(premise->path, path, size);
+	if (seen != NULL) {
+		premise->exists = true;
+		premise->version = seen->version;
+		premise->created_zxid = seen->created_zxid;
+	}
+	premise->next = call->premises;
+	call->premises = premise;
+	return (BK_OK);
 }
 
 bool

@@ -1,7 +1,7 @@
 /*
  * meta_call.h - a pending request to a metadata store backend.
  *
- * A call holds a copy of the request and storage for the reply. Both backends
+ * A call holds a copy of the request and storage for the reply. The backends
  * queue calls until they complete. The header also has two small helpers for
  * the backends: lists of child names, and cancelable delays.
  */
@@ -24,7 +24,20 @@ enum bk_meta_call_kind {
 	BK_META_CALL_REMOVE,
 	BK_META_CALL_MULTI,
 	BK_META_CALL_SET_ACL,
+	/* Embedded store only: delete the ephemeral nodes of the session `guest`. */
+	BK_META_CALL_END_GUEST,
 };
+
+/* A state that a node must still have when a write commits. */
+struct bk_meta_premise {
+	struct bk_meta_premise *next;
+	bool exists;
+	int32_t version;
+	uint64_t created_zxid;
+	char path[];
+};
+/* The value of reply.failed, with BK_EVERSION, if a premise no longer holds. */
+#define BK_META_STALE_PREMISE SIZE_MAX
 
 struct bk_meta_call {
 	STAILQ_ENTRY(bk_meta_call) next;
@@ -41,6 +54,13 @@ struct bk_meta_call {
 	struct bk_watch watch;
 	bk_meta_cb *cb;
 	void *arg;
+
+	/* Only a gate sets the following three fields, and only the embedded store
+	 * honors them. `guest` is the session (see lmdb_guest.h) that owns the
+	 * ephemeral nodes which the call creates. */
+	uint64_t guest;
+	struct bk_meta_premise *premises;
+	void *backing; /* Memory that is freed with the call, or NULL. */
 
 	/* The result of the call. */
 	enum bk_status status;
@@ -68,6 +88,15 @@ struct bk_meta_call *bk_meta_call_new(enum bk_meta_call_kind kind,
 struct bk_meta_call *bk_meta_call_new_multi(const struct bk_meta_op *ops,
     size_t nops, bk_meta_cb *cb, void *arg);
 void bk_meta_call_free(struct bk_meta_call *call);
+
+/* Make a write depend on the node at `path` being unchanged since a read returned
+ * `seen`, or still missing if `seen` is NULL. Return BK_OK or BK_ENOMEM. */
+enum bk_status bk_meta_call_require(struct bk_meta_call *call, const char *path,
+    const struct bk_node_stat *seen);
+
+/* Return the error with which the functions of meta.h would refuse the call's
+ * arguments, or BK_OK. */
+enum bk_status bk_meta_call_check(const struct bk_meta_call *call);
 
 /* Return whether the call leaves the metadata store unchanged. */
 bool bk_meta_call_reads(const struct bk_meta_call *call);

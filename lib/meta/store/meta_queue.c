@@ -56,6 +56,12 @@ enqueue(struct bk_meta *m, struct bk_meta_call *call, bk_meta_cb *cb, void *arg)
 	q->on_enqueued(q, call);
 }
 
+void
+bk_meta_queue_submit(struct bk_meta *m, struct bk_meta_call *call)
+{
+	enqueue(m, call, call->cb, call->arg);
+}
+
 static void
 enqueue_read(struct bk_meta *m, enum bk_meta_call_kind kind, const char *path,
     struct bk_watch w, bk_meta_cb *cb, void *arg)

@@ -1,5 +1,5 @@
 /*
- * meta_queue.h - the request queue that both metadata store backends use.
+ * meta_queue.h - the request queue that the metadata store backends use.
  *
  * For most functions of struct bk_meta_ops, a backend only has to queue a
  * struct bk_meta_call. This module implements those functions. It also makes it
@@ -39,6 +39,9 @@ void bk_meta_leave(struct bk_meta_queue *q);
 /* Call the user's state callback, unless the store is closed. */
 void bk_meta_report_state(struct bk_meta_queue *q, enum bk_meta_state state,
     enum bk_status status, const char *reason);
+
+/* Queue a valid call that the caller has built, and take ownership of it. */
+void bk_meta_queue_submit(struct bk_meta *m, struct bk_meta_call *call);
 
 /* The functions below queue one request each. A backend puts them into its
  * struct bk_meta_ops. */

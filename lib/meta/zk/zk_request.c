@@ -134,6 +134,7 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 	case BK_META_CALL_SET_ACL:
 		return (send_acl(m, call, path));
 	case BK_META_CALL_VERIFY:
+	case BK_META_CALL_END_GUEST:
 		break;
 	}
 	return (ZBADARGUMENTS);

@@ -1,0 +1,63 @@
+/*
+ * rules.h - decides what a peer with limited rights may do in the metadata store.
+ *
+ * The gate passes each call of such a peer to rules_check(), runs it if that
+ * succeeds, and passes the result to rules_filter(). A peer with all rights
+ * bypasses both. All paths are valid when they get here.
+ */
+#ifndef GATE_RULES_H
+#define GATE_RULES_H
+
+#include "connect/runtime.h"
+#include "daemon/conn/server_conn.h"
+#include "meta/store/meta_call.h"
+
+#define RULES_WHY 400
+
+struct rules;      /* The state that all connections share. */
+struct rules_peer; /* The state of one connection. */
+
+/* `runtime` gives access to the store and the bookies. *max_logs is the number of
+ * logs that one key may have; a reload may change it. Returns NULL when out of
+ * memory. */
+struct rules *rules_new(struct bk_runtime *runtime, const int64_t *max_logs);
+void rules_free(struct rules *rules);
+
+/* `conn` is authenticated, and stays connected until rules_peer_free(). Its rights
+ * may change at any time. Returns NULL when out of memory. */
+struct rules_peer *rules_peer_new(struct rules *rules,
+    struct bk_server_conn *conn);
+void rules_peer_free(struct rules_peer *peer);
+
+/*
+ * Return BK_OK if `call` may run, and otherwise the status that the client gets. Text
+ * in `why` is logged as an error by the client and as a warning by the gate. For
+ * a multi, set call->reply.failed to the refused operation.
+ *
+ * This runs in a fiber and may block. The fiber is cancelled if the connection ends.
+ * The calls of one connection are checked one at a time and in order, and a read
+ * of the store sees the effect of all earlier ones.
+ *
+ * If the verdict on a write depends on a node, record that with
+ * bk_meta_call_require(). If the node changes before the write commits, the write has
+ * no effect, and the gate checks the call again. The check may also change the call's
+ * versions, and point its data at call->backing, which is freed with the call.
+ */
+enum bk_status rules_check(struct rules_peer *peer, struct bk_meta_call *call,
+    char why[RULES_WHY]);
+
+/*
+ * Inspect the result of a call that rules_check() has allowed, and return the status
+ * that the client gets. This must not block. It may remove names from
+ * reply->children, whose array is writable. If it changes the status, the client gets
+ * an empty reply and no events from the call's watch.
+ */
+enum bk_status rules_filter(struct rules_peer *peer,
+    const struct bk_meta_call *call, enum bk_status status,
+    struct bk_meta_reply *reply, char why[RULES_WHY]);
+
+/* Return whether the peer may still learn of an event at a path that it watches.
+ * If not, its connection is closed. This must not block. */
+bool rules_allow_event(struct rules_peer *peer, const char *path);
+
+#endif
