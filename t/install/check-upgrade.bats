@@ -297,6 +297,84 @@ refuses_each_line() {
 	refuses /etc/bk/more:{1,2} /var/spool/cron/crontabs/root:1
 }
 
+@test "a retention limit without a unit, or with the unit m, is reported" {
+	put /etc/bk/config 'keep-time 7' 'bk-add.keep_size = "10"' 'peer-keep 6 m' \
+	    'peer-keep-size 1000' 'keep-time 1h30m'
+	put /etc/bk/journal.env 'LIMITS=--keep-time 30d --keep-size 10'
+	put_script /etc/cron.daily/jobs <<-'END'
+		bk-ledger truncate -y --older 30 app
+		bk-ledger truncate -y --size=1000 app
+		bk-ledger set --keep-t '6 m' app
+		hub-pub --keep 1G,10m t
+		hub-relay --peer-keep 7
+	END
+	refuses /etc/bk/config:{1..5} /etc/bk/journal.env:1 /etc/cron.daily/jobs:{1..5}
+
+	put /etc/bk/config 'keep-time 0' 'keep-size 10m' 'peer-keep 5 min' 'keep-time 100ms' \
+	    'keep-time none' 'roll-time 60' 'keep-time 0m' 'keep-size 1 G'
+	put /etc/bk/journal.env 'LIMITS=--keep-time 30d --keep-size 10M --roll-size 4096'
+	put_script /etc/cron.daily/jobs <<-'END'
+		bk-ledger truncate -y --older "$AGE" --size 0 --count 3 app
+		bk-ledger backup --keep 14 backups
+		hub-pub --keep 10M,5min,1000 t
+		bk-read --since 10m app
+	END
+	accepts
+}
+
+@test "a worker service with --since or -n needs -y" {
+	put /etc/bk/sub-a.env 'OPTIONS=--since 1h'
+	put /etc/bk/sub-b.env 'OPTIONS=-n5'
+	put $units/own.service 'ExecStart=/usr/bin/hub-sub --subscriber=x --number 1 t -- run -y'
+	refuses /etc/bk/sub-{a,b}.env:1 $units/own.service:1
+	[[ $output = *'--since=1h: add -y'* ]]
+
+	put /etc/bk/sub-a.env 'OPTIONS=--since 1h --yes'
+	put /etc/bk/sub-b.env 'OPTIONS=--where k=v --bound 5' 'COMMAND=head -n 1'
+	put $units/own.service 'ExecStart=/usr/bin/hub-sub -ys x -n 1 t' \
+	    'ExecStartPre=/usr/bin/hub-sub -n 1 t' 'ExecStop=/usr/bin/hub-sub -s x --peek -n 1 t'
+	accepts
+}
+
+@test "a daemon that serves other machines must have been told to" {
+	local told
+	put /etc/bk/config 'cluster zk://192.0.2.1:2181/bk'
+	accepts
+	link /lib/systemd/system/bk-cluster.service $units/multi-user.target.wants/bk-cluster.service
+	refuses /etc/bk/config:1 /etc/bk/config:1
+	[[ $output = *'"bk-bookied.listen 3181"'* && $output = *'"hub-relay.listen 4080"'* ]]
+	for told in 'peers-file peers' 'advertise 192.0.2.2' 'cluster zk://localhost,[::1]:2181/bk'; do
+		put /etc/bk/config 'cluster zk://192.0.2.1:2181/bk' "$told"
+		accepts
+	done
+	put /etc/bk/config 'peer far=192.0.2.1:4080'
+	refuses /etc/bk/config:1
+	put $units/hub-relay.service.d/listen.conf ExecStart= 'ExecStart=hub-relay --listen 4080'
+	accepts
+	link /lib/systemd/system/bk-bookied@.service $units/multi-user.target.wants/bk-bookied@3182.service
+	put /etc/bk/config 'cluster zk://192.0.2.1:2181/bk' 'listen 3181'
+	refuses /etc/bk/config:1
+	[[ $output = *'"bk-bookied@3182.listen 3182"'* ]]
+}
+
+@test "a daemon with a client on another machine must have been told to serve it" {
+	mkdir -p root/run/systemd/system
+	install -D /dev/stdin bin/systemctl <<<$'#!/bin/sh\necho hub-relay.service loaded active'
+	install -D /dev/stdin bin/ss <<<"#!/bin/sh"$'\n'"cat $dir/connections"
+	PATH=$dir/bin:$PATH
+	printf '0 0 %s:4080 %s:5000\n' 127.0.0.2 127.0.0.1 192.0.2.2 192.0.2.2 >connections
+	accepts
+	echo '0 0 192.0.2.2:4080 192.0.2.1:5000' >>connections
+	refuses running
+}
+
+@test "a key without a peers file is reported" {
+	put /etc/bk/config 'bk-add.key-file key' 'hub-relay.peers-file peers'
+	refuses /etc/bk/config:1
+	put /etc/bk/config 'bk-add.key-file key' 'peers-file peers'
+	accepts
+}
+
 @test "the upgrade is refused if the check itself fails" {
 	install -D /bin/false bin/awk
 	PATH=$dir/bin:$PATH run -1 check
