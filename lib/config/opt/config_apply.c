@@ -5,10 +5,12 @@
 #include "config/opt/config_table.h"
 #include "config/opt/opt_impl.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 bool
 bk_config_variable(const char *variable, struct bk_config_line *line)
@@ -40,6 +42,23 @@ bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
 	    bk_opt_keep(line->where), why));
 }
 
+/* Return whether `path` is in the home directory, and this user cannot enter that. */
+static bool
+is_in_closed_home(const char *path, const char *home)
+{
+	size_t len = strlen(home);
+	char inside[PATH_MAX + 2];
+	struct stat st;
+
+	while (len > 0 && home[len - 1] == '/')
+		len--;
+	if (strncmp(path, home, len) != 0 || path[len] != '/')
+		return (false);
+	(void)snprintf(inside, sizeof(inside), "%s/.", home);
+	return (
+	    stat(inside, &st) == -1 && (errno == EACCES || errno == ENOTDIR));
+}
+
 void
 bk_config_user(char path[PATH_MAX])
 {
@@ -52,7 +71,8 @@ bk_config_user(char path[PATH_MAX])
 		n = snprintf(path, PATH_MAX, "%s/bk/config", base);
 	else if (home != NULL && *home == '/')
 		n = snprintf(path, PATH_MAX, "%s/.config/bk/config", home);
-	if (n <= 0 || n >= PATH_MAX)
+	if (n <= 0 || n >= PATH_MAX ||
+	    (home != NULL && is_in_closed_home(path, home)))
 		path[0] = '\0';
 }
 
