@@ -5,6 +5,7 @@
  * and then the logs and shards that list them. The cluster keeps its own identity.
  */
 #include "bk-ledger/backup/restore_impl.h"
+#include "bk-ledger/common/age_limits.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/rights.h"
@@ -144,11 +145,7 @@ command_restore(int argc, char **argv)
 
 	if (argc - i != 1)
 		bk_usage("expected one directory");
-	r.drops_limits =
-	    opt.age_limits != NULL && strcmp(opt.age_limits, "drop") == 0;
-	if (opt.age_limits != NULL && !r.drops_limits &&
-	    strcmp(opt.age_limits, "keep") != 0)
-		bk_usage("--age-limits must be keep or drop");
+	r.drops_limits = age_limits_are_dropped(opt.age_limits);
 	r.loses_entries = opt.lose_entries && !opt.dry_run;
 	if (opt.from != NULL && strchr(opt.from, '/') != NULL)
 		opt.from = strrchr(opt.from, '/') + 1;

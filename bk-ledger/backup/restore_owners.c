@@ -6,6 +6,7 @@
 #include "bk-ledger/backup/restore_impl.h"
 
 #include "bk-ledger/cluster/dump_input.h"
+#include "bk-ledger/common/age_limits.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
@@ -84,9 +85,7 @@ adapt_chain(struct restore *r, size_t at, struct bk_chain *chain)
 	chain->write_quorum = MIN(chain->write_quorum, r->nbookies);
 	chain->ack_quorum = MIN(chain->ack_quorum, r->nbookies);
 	if (r->drops_limits && chain->keep_age_ms > 0) {
-		bk_log(BK_LOG_WARNING,
-		    "%s: the age limit was dropped; to set it again, run 'bk-ledger set --keep-time %llds %s'",
-		    name, (long long)((chain->keep_age_ms + 999) / 1000), name);
+		age_limits_report_drop(name, chain->keep_age_ms);
 		chain->keep_age_ms = 0;
 	}
 }

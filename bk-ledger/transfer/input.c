@@ -2,6 +2,7 @@
 #include "bk-ledger/transfer/input.h"
 
 #include "base/log/log.h"
+#include "base/os/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -115,6 +116,22 @@ check_end(struct input *in, enum export_item item)
 	return (EX_DATAERR);
 }
 
+/* Retention dates imported entries by the creation of the next ledger, and does not cut
+ * a byte stream. Return the exit status for the ledger that begins here. */
+static int
+check_age(const struct input *in)
+{
+	const struct bk_ledger_meta *m = &in->d.meta;
+
+	if (in->max_age_ms == 0 || in->state.n == 0 || !m->has_ctime ||
+	    bk_wall_ms() - m->ctime_ms <= in->max_age_ms ||
+	    bk_ledger_meta_custom(m, BK_STREAM_KEY) != NULL)
+		return (EX_OK);
+	bk_log(BK_LOG_ERROR,
+	    "the export has entries that are now older than the log's --keep-time; add '--age-limits keep' to let them expire, or '--age-limits drop' to remove the limit");
+	return (EX_USAGE);
+}
+
 static enum export_item
 next_item(struct input *in, bool waits)
 {
@@ -128,6 +145,8 @@ next_item(struct input *in, bool waits)
 	}
 	if (in->code == EX_OK && (item == EXPORT_MORE || item >= EXPORT_END))
 		in->code = check_end(in, item);
+	if (in->code == EX_OK && item == EXPORT_LEDGER)
+		in->code = check_age(in);
 	if (item == EXPORT_RUN)
 		in->state.n += in->d.npayloads;
 	in->state.total = (uint64_t)in->d.entries;

@@ -14,6 +14,8 @@ struct input {
 	struct export_decoder d;
 	enum export_item item; /* The current item. */
 	int code;              /* The exit status of an error, or EX_OK. */
+	/* If this is not 0, entries that this age limit expires are an error. */
+	int64_t max_age_ms;
 
 	/* The remaining members are private. */
 	struct bk_loop *loop;

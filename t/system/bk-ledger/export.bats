@@ -209,6 +209,27 @@ live_writer() {
 }
 
 # bats test_tags=store:local
+@test "import refuses entries that would expire at once, unless --age-limits decides" {
+	seq 1 20 | add --roll-size 16 app
+	seq 100000 | add --raw --keep-size 1M stream
+	[ "$(bk-ledger logs -o %N stream)" -gt 1 ]
+	bk-ledger export app >saved
+	local before
+	before=$(bk-ledger list)
+	run -64 bk-ledger import --keep-time 1ms copy <saved
+	[[ $output = *'--age-limits keep'*'--age-limits drop'* ]]
+	[ "$(bk-ledger list)" = "$before" ]
+	run -64 bk-ledger import --age-limits maybe copy <saved
+	run -0 bk-ledger import --keep-time 1ms --age-limits drop copy <saved
+	[[ $output = *"run 'bk-ledger set --keep-time 1s copy'" ]]
+	same app copy
+	bk-ledger import --keep-time 1ms --age-limits keep expiring <saved
+	[ "$(bk-ledger logs -o %a expiring)" = 1 ]
+	prints_nothing bk-ledger import --keep-time 1d recent <saved
+	bk-ledger export stream | bk-ledger import --keep-time 1ms whole
+}
+
+# bats test_tags=store:local
 @test "import takes other settings, and warns of what retention will delete" {
 	seq 1 20 | add --roll-size 16 app
 	bk-ledger export app >saved
