@@ -40,7 +40,7 @@ run_block() {
 # bats test_tags=extra
 @test "bk-read(1) example: --raw restores a compressed archive" {
 	echo text >file
-	tar c file | zstd -q | bk-add -q --raw backup
+	tar c file | zstd -q | bk-add -q --raw "backup-$(date +%F)"
 	run_block bk-read.1 4
 	[ "$output" = file ]
 }
@@ -162,7 +162,7 @@ make_old() {
 	touch 'a file' $'a\nline' sub/x
 	run_block bk-add.1 4
 	cmp <(bk-read -0 paths | sort -z) <(find . -print0 | sort -z)
-	bk-read --raw backup | tar t | grep -qx './a file'
+	bk-read --raw "backup-$(date +%F)" | tar t | grep -qx './a file'
 }
 
 @test "bk-add(1) example: a successful run leaves the --unacked file empty" {
