@@ -112,11 +112,13 @@ expiry_predict(const struct options *o, struct bk_hubs *hubs,
 	if (!apply(&r, &t->keep,
 		&(struct bk_hub_retention){.age_ms = t->keep.age_ms}) ||
 	    t->first == 0)
-		e.precision = "up to ";
+		e.is_uncounted = true;
 	e.retained = e.released = r.last - r.after;
 	if (apply(&r, &o->keep, &t->keep))
 		e.released -= r.last - r.after;
 	else
+		e.is_uncounted = true;
+	if (e.is_uncounted)
 		e.precision = "up to ";
 	return (e);
 }

@@ -8,6 +8,7 @@ struct expiry {
 	uint64_t retained; /* messages that the old rule keeps */
 	uint64_t released; /* those of them that the new rule does not keep */
 	const char *precision; /* "", "about " or "up to " */
+	bool is_uncounted;     /* a limit could not be evaluated */
 };
 
 /* Compare the rule of the topic `t`, which must have one, with that of --keep. */

@@ -12,6 +12,7 @@
 #include "hub-pub/expiry.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 static const struct bk_hub_events no_events;
 
@@ -64,8 +65,8 @@ warn_lowered(const struct options *o, const struct bk_hub_retention *old)
 	bk_buf_fini(&now);
 }
 
-/* Ask if the new rule gives up stored messages, and exit if the user declines. The
- * client cannot run during the question, so it is replaced; *hubs is NULL if that fails. */
+/* Ask if the new rule gives up stored messages, and exit without a yes. The client
+ * cannot run during the question, so it is replaced; *hubs is NULL if that fails. */
 static enum bk_status
 confirm_expiry(const struct options *o, struct bk_hubs **hubs, struct result *r)
 {
@@ -81,6 +82,8 @@ confirm_expiry(const struct options *o, struct bk_hubs **hubs, struct result *r)
 	if (e.released == 0)
 		return (BK_OK);
 	bk_hubs_close(*hubs);
+	if (e.is_uncounted && !bk_can_confirm())
+		exit(bk_refuse_uncounted(o->topic));
 	(void)bk_put_escaped(&name, request.topic);
 	bk_confirm(false,
 	    "delete %s%" PRIu64 " of the %" PRIu64 " retained messages of %.*s",
@@ -108,10 +111,15 @@ set_rule(const struct options *o, struct bk_hubs **hubs)
 		return (BK_OK);
 	}
 	if (is_lowered(&o->keep, &r.topic)) {
-		warn_lowered(o, &r.topic.keep);
-		if (!o->yes && bk_is_interactive() &&
-		    (status = confirm_expiry(o, hubs, &r)) != BK_OK)
+		struct bk_hub_retention old = r.topic.keep;
+		bool prompts = !o->yes && bk_can_confirm();
+
+		if (prompts)
+			warn_lowered(o, &old);
+		if (!o->yes && (status = confirm_expiry(o, hubs, &r)) != BK_OK)
 			return (status);
+		if (!prompts)
+			warn_lowered(o, &old);
 	}
 	request.type = BK_HUB_REQ_SET_RETENTION;
 	request.keep = o->keep;

@@ -13,8 +13,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sysexits.h>
 
 #define TOPICS_AT_ONCE 64
+/* After this time, an unattended standby checks each topic when it subscribes. */
+#define STANDBY_TIMEOUT (5 * BK_SECOND)
 #define NAMED_MAX 5 /* the most topics that get a warning of their own */
 
 struct census {
@@ -79,18 +82,20 @@ ask(const struct options *o, const char *amount)
 	bk_buf_fini(&whose);
 }
 
-static void
+static int
 ask_if_lost(const struct loss *l)
 {
 	char amount[160], others[64] = "";
 
-	if (l->narrows_filter)
+	if (l->narrows_filter && bk_can_confirm())
 		bk_log(BK_LOG_WARNING,
 		    "%s: --where is stored with the subscription, so later "
 		    "runs also discard the messages that do not match",
 		    l->o->subscriber);
 	if (l->messages == 0 && l->of_others == 0)
-		return;
+		return (0);
+	if (l->is_uncounted && !bk_can_confirm())
+		return (bk_refuse_uncounted(l->o->subscriber));
 	if (l->of_others > 0)
 		(void)snprintf(others, sizeof(others),
 		    "%" PRIu64 " messages of other subscribers and ",
@@ -99,6 +104,7 @@ ask_if_lost(const struct loss *l)
 	    "%s%s%" PRIu64 " of the %" PRIu64, others,
 	    l->is_upper_bound ? "up to " : "", l->messages, l->backlog);
 	ask(l->o, amount);
+	return (0);
 }
 
 static bool
@@ -108,12 +114,6 @@ may_discard(const struct options *o)
 	    (o->mode != BK_HUB_CREATE || o->npatterns > 0) &&
 	    (options_move_implicitly(o) || o->prefs.bound > 0 ||
 		bk_buf_len(&o->where) > 0));
-}
-
-static bool
-may_ask(const struct options *o)
-{
-	return (!o->yes && bk_is_interactive());
 }
 
 static void
@@ -128,8 +128,7 @@ warn_if_filtered(const struct loss *l, struct bk_bytes topic, bool has_others)
 		    l->is_upper_bound ? "up to " : "", l->filtered, l->backlog);
 }
 
-/* Examine a topic just before it is subscribed to, when there is no time to read its
- * messages. One answer holds for all topics. */
+/* One answer holds for all topics. */
 static void
 check_filter(const struct options *o, const struct topic *t,
     const struct bk_hub_response *position)
@@ -148,7 +147,7 @@ check_filter(const struct options *o, const struct topic *t,
 		bk_log(BK_LOG_WARNING,
 		    "--where may also discard unacknowledged messages in other "
 		    "topics; further warnings of this kind are suppressed");
-	if (affected == 1 && may_ask(o)) {
+	if (affected == 1 && !o->yes) {
 		bk_blocking_begin();
 		bk_confirm(false,
 		    "discard an unknown number of unacknowledged messages of %s in %.*s and later topics",
@@ -157,42 +156,92 @@ check_filter(const struct options *o, const struct topic *t,
 	}
 }
 
+static bool
+may_lose(const struct options *o, const struct bk_hub_response *position)
+{
+	/* A bound also applies to the backlogs of the other subscribers. */
+	return (loss_lowers_bound(o, &position->prefs) ||
+	    (bk_hub_lag(position) > 0 &&
+		(options_move_implicitly(o) ||
+		    loss_narrows_filter(o, &position->prefs))));
+}
+
+/* Examine a topic just before it is subscribed to, when there is no time to read its
+ * messages. */
 static int
-examine(const struct options *o, const struct bk_buf *names, bool asks)
+check_topic(const struct options *o, const struct topic *t,
+    enum bk_status status, const struct bk_hub_response *position)
+{
+	if (o->yes || bk_can_confirm()) {
+		if (status == BK_OK)
+			check_filter(o, t, position);
+		return (0);
+	}
+	if (status == BK_OK ? !may_lose(o, position) :
+			      unless_harmless(status) == BK_OK)
+		return (0);
+	bk_log(BK_LOG_ERROR,
+	    "%.*s: %s: cannot count the messages that would be discarded; use -y to confirm",
+	    TOPIC_TEXT(t), o->subscriber);
+	return (EX_TEMPFAIL);
+}
+
+/* A standby without a terminal must outlast an outage of the hubs. */
+static bool
+is_unattended_standby(const struct options *o)
+{
+	return (o->wait && !bk_can_confirm());
+}
+
+static int
+handle_failed_count(const struct options *o, enum bk_status status)
+{
+	if (!o->yes && !bk_can_confirm())
+		return (bk_refuse_uncounted(o->subscriber));
+	if (status == BK_EUNREACHABLE)
+		return (bk_status_exit(status));
+	if (!o->yes)
+		ask(o, "an unknown number of");
+	return (0);
+}
+
+static int
+examine(const struct options *o, const struct bk_buf *names,
+    struct session_queries *queries)
 {
 	const struct bk_hub_events events = {0};
-	struct census s = {.loss = {.o = o, .only_filter = !asks}};
+	struct census s = {.loss = {.o = o, .only_filter = o->yes}};
 	struct bk_hubs_config config = o->hubs;
 	enum bk_status status;
-	bool gives_up;
 
 	config.existing = true;
-	if (o->wait && o->wait_for > BK_HUB_TIMEOUT)
+	if (is_unattended_standby(o))
+		config.timeout = STANDBY_TIMEOUT;
+	else if (o->wait && o->wait_for > BK_HUB_TIMEOUT)
 		config.timeout = o->wait_for;
 	status = bk_hubs_open(&config, &events, NULL, &s.loss.hubs);
+	if (status == BK_ENONODE && config.cluster == NULL)
+		return (0);
 	if (status != BK_OK)
-		return (status == BK_ENONODE && config.cluster == NULL ?
-			0 :
-			bk_status_exit(status));
-	status = count_all(&s, names);
-	gives_up = status == BK_EUNREACHABLE;
-	if (gives_up && !asks)
-		bk_log(BK_LOG_ERROR, "%s: %s: %s", options_first_name(o),
-		    o->subscriber, bk_hubs_status_text(s.loss.hubs, status));
-	else if (status != BK_OK)
-		bk_log(gives_up ? BK_LOG_ERROR : BK_LOG_WARNING,
-		    "%s: cannot count the messages that would be discarded: %s",
-		    o->subscriber, bk_hubs_status_text(s.loss.hubs, status));
-	bk_hubs_close(s.loss.hubs);
-	if (gives_up)
 		return (bk_status_exit(status));
-	if (!asks)
-		warn_if_filtered(&s.loss, bk_text_bytes(options_first_name(o)),
-		    o->ntopics + o->npatterns + (o->list != NULL) > 1);
-	else if (status == BK_OK)
-		ask_if_lost(&s.loss);
-	else
-		ask(o, "an unknown number of");
+	status = count_all(&s, names);
+	if (status != BK_OK && is_unattended_standby(o))
+		queries->guard = check_topic;
+	else if (status != BK_OK)
+		bk_log(status == BK_EUNREACHABLE ? BK_LOG_ERROR :
+						   BK_LOG_WARNING,
+		    "%s: %s: cannot count the messages that would be discarded: %s",
+		    options_first_name(o), o->subscriber,
+		    bk_hubs_status_text(s.loss.hubs, status));
+	bk_hubs_close(s.loss.hubs);
+	if (status != BK_OK)
+		return (queries->guard != NULL ?
+			0 :
+			handle_failed_count(o, status));
+	if (!o->yes)
+		return (ask_if_lost(&s.loss));
+	warn_if_filtered(&s.loss, bk_text_bytes(options_first_name(o)),
+	    o->ntopics + o->npatterns + (o->list != NULL) > 1);
 	return (0);
 }
 
@@ -200,24 +249,24 @@ int
 discard_confirm(const struct options *o, const struct bk_buf *names,
     struct session_queries *queries)
 {
-	bool is_streamed = o->list != NULL && names->data == NULL, asks;
+	bool is_streamed = o->list != NULL && names->data == NULL;
 
 	if (!may_discard(o))
 		return (0);
 	/* The session itself warns about the other options. */
-	if (!(asks = may_ask(o)) &&
+	if (o->yes &&
 	    (bk_buf_len(&o->where) == 0 || !bk_log_shows(BK_LOG_WARNING)))
 		return (0);
-	/* An unattended standby must not depend on the hubs when it starts. */
-	if (!is_streamed && (asks || !o->wait))
-		return (examine(o, names, asks));
-	if (asks && (options_move_implicitly(o) || o->prefs.bound > 0)) {
+	if (!is_streamed && !(o->yes && o->wait))
+		return (examine(o, names, queries));
+	if (!o->yes && bk_can_confirm() &&
+	    (options_move_implicitly(o) || o->prefs.bound > 0)) {
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot examine topics that arrive through a pipe",
 		    o->list);
 		ask(o, "an unknown number of");
 	} else {
-		queries->filter = check_filter;
+		queries->guard = check_topic;
 	}
 	return (0);
 }

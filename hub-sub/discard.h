@@ -4,11 +4,9 @@
 
 #include "hub-sub/subscribe/session.h"
 
-/* Ask a user at a terminal if the run would discard messages, and exit if the user
- * declines. Without a question, warn about those that --where discards. If the topics
- * cannot be examined in advance, set queries->filter to do so later.
- * `names` is the result of topic_list_load(). Return 0 if the run may
- * start, and otherwise the exit status. */
+/* If the run would discard messages, exit unless the user confirms. With -y, warn about
+ * those that --where discards. If the topics cannot be examined in advance, set
+ * queries->guard to do so later. Return 0, or the exit status of a failure. */
 int discard_confirm(const struct options *o, const struct bk_buf *names,
     struct session_queries *queries);
 

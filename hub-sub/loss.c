@@ -134,6 +134,13 @@ loss_narrows_filter(const struct options *o, const struct bk_hub_prefs *stored)
 	return (narrows);
 }
 
+bool
+loss_lowers_bound(const struct options *o, const struct bk_hub_prefs *stored)
+{
+	return (o->prefs.bound > 0 &&
+	    (stored->bound == 0 || o->prefs.bound < stored->bound));
+}
+
 static bool
 count_message(void *arg, const struct bk_hub_message *m)
 {
@@ -165,7 +172,6 @@ static enum bk_status
 predict(struct prediction *p, const struct bk_hub_prefs *stored)
 {
 	struct loss *l = p->total;
-	uint32_t bound = l->o->prefs.bound;
 	struct bk_hubs_scan scan = {.topic = p->topic,
 	    .after = seek_target(l->o, p->backlog),
 	    .deadline = l->deadline,
@@ -180,8 +186,7 @@ predict(struct prediction *p, const struct bk_hub_prefs *stored)
 	if (options_move_implicitly(l->o) && p->cut < p->backlog->last &&
 	    (status = predict_move(p)) != BK_OK)
 		return (status);
-	if (bound > 0 && !l->only_filter &&
-	    (stored->bound == 0 || bound < stored->bound))
+	if (!l->only_filter && loss_lowers_bound(l->o, stored))
 		predict_bound(p);
 	if (p->old_filter.len == 0) {
 		l->messages += span_count(p->backlog, scan.after, p->cut);
@@ -194,7 +199,7 @@ predict(struct prediction *p, const struct bk_hub_prefs *stored)
 		l->messages += span_count(p->backlog, scan.after, scan.last);
 		l->filtered +=
 		    span_count(p->backlog, MAX(scan.after, p->cut), scan.last);
-		l->is_upper_bound = true;
+		l->is_upper_bound = l->is_uncounted = true;
 	}
 	return (BK_OK);
 }

@@ -16,6 +16,8 @@ struct loss {
 	uint64_t of_others; /* what --bound takes from other subscribers */
 	uint64_t reads;     /* the messages that are read for counting */
 	bool is_upper_bound;
+	bool
+	    is_uncounted; /* some messages that may be lost could not be read */
 	bool narrows_filter; /* of a subscription that exists */
 };
 
@@ -23,6 +25,9 @@ struct loss {
 enum bk_status loss_count(struct loss *l, struct bk_bytes topic);
 /* Return whether --where rejects a message that the stored filter accepts. */
 bool loss_narrows_filter(const struct options *o,
+    const struct bk_hub_prefs *stored);
+/* Return whether --bound is stricter than the stored bound. */
+bool loss_lowers_bound(const struct options *o,
     const struct bk_hub_prefs *stored);
 
 #endif

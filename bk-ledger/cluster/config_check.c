@@ -130,11 +130,11 @@ config_check(const struct bk_setting *s, const struct bk_config_line *line,
 		o.value = &flag;
 	}
 	if (strncmp(s->name, "keep-", 5) == 0)
-		o.flags |= BK_OPT_RETENTION | BK_OPT_NONE;
+		o.flags |= BK_OPT_NONE;
+	if (strstr(s->name, "keep") != NULL)
+		o.flags |= BK_OPT_RETENTION;
 	if (bk_config_set(&o, line, BK_FROM_FILE, &why) == -1)
 		return (why);
-	bk_opt_warn_units(
-	    &(struct bk_program){.opts = (struct bk_opt[]){o, BK_OPT_END}});
 	if (text == NULL)
 		return (NULL);
 	if ((why = check_text(s->name, text)) != NULL)

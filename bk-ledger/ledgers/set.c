@@ -35,6 +35,8 @@ static struct {
 static bool deletes;
 /* The data that the prompt offers to delete. */
 static struct amount selected;
+/* The first log whose loss could not be measured, or NULL. */
+static const char *uncounted;
 
 void
 log_settings_apply(const struct log_settings *s, struct bk_chain *c)
@@ -80,12 +82,24 @@ log_quorum_apply(int64_t ensemble, int64_t write, int64_t ack,
 	c->allow_degraded = 0;
 }
 
-/* Scripts have never needed -y for this command, so ask only if a user is both
- * typing and reading. */
 static bool
 asks(void)
 {
-	return (!opt.yes && !opt.dry_run && bk_is_interactive());
+	return (!opt.yes && !opt.dry_run);
+}
+
+static bool
+is_refused(void)
+{
+	return (asks() && !bk_can_confirm());
+}
+
+/* Return `limit` if it is stricter than the stored one, or else 0 for no limit. A dry
+ * run also reports what the stored limits are about to delete. */
+static int64_t
+limit_to_preview(int64_t limit, int64_t stored)
+{
+	return (opt.dry_run || stored == 0 || limit < stored ? limit : 0);
 }
 
 /* Say how much of a log the new limits delete at once. */
@@ -93,28 +107,38 @@ static int
 preview_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct amount a = {0};
-	struct bk_chain c;
-	enum bk_status status = named_log_chain(s, t->text, &c);
+	struct bk_chain stored, c;
+	enum bk_status status = named_log_chain(s, t->text, &stored);
 
 	if (status == BK_OK) {
+		struct bk_retention limits;
+
+		c = stored;
 		log_settings_apply(&opt.settings, &c);
-		status = truncate_preview(s, t->text,
-		    &(struct bk_retention){.age_ms = c.keep_age_ms,
-			.bytes = c.keep_bytes,
-			.count = c.keep_count},
-		    &a);
+		limits =
+		    (struct bk_retention){.age_ms =
+					      limit_to_preview(c.keep_age_ms,
+						  stored.keep_age_ms),
+			.bytes =
+			    limit_to_preview(c.keep_bytes, stored.keep_bytes),
+			.count =
+			    limit_to_preview(c.keep_count, stored.keep_count)};
+		if (limits.age_ms > 0 || limits.bytes > 0 || limits.count > 0)
+			status = truncate_preview(s, t->text, &limits, &a);
 	}
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot tell what the new limits will delete: %s",
 		    t->text, bk_runtime_status_text(s, status));
-	else if (a.ledgers > 0)
+	else if (a.ledgers > 0 && !is_refused())
 		bk_log(BK_LOG_WARNING, "%s: the new limits %s delete %s",
 		    t->text, opt.dry_run ? "would" : "will", amount_text(&a));
 	selected.ledgers += a.ledgers;
 	selected.entries += a.entries;
 	selected.bytes += a.bytes;
 	selected.is_partial |= a.is_partial || status != BK_OK;
+	if (selected.is_partial && uncounted == NULL)
+		uncounted = t->text;
 	deletes |= status != BK_OK || a.ledgers > 0;
 	return (EX_OK);
 }
@@ -167,9 +191,12 @@ update_all(struct bk_runtime *s, char **names, int n)
 	status = bk_operands_check(s, names, n, bk_operand_exists);
 	if (status == EX_OK && needs_preview())
 		status = bk_operands_check(s, names, n, preview_log);
+	if (status == EX_OK && uncounted != NULL && is_refused())
+		return (bk_refuse_uncounted(uncounted));
 	if (status == EX_OK && deletes && asks())
-		operand_confirm("change the limits of", names, n,
-		    amount_text(&selected));
+		operand_confirm(is_refused() ? "delete the oldest entries of" :
+					       "change the limits of",
+		    names, n, amount_text(&selected));
 	if (status == EX_OK && !opt.dry_run)
 		status = bk_operands_apply(s, names, n, update_log);
 	return (suggest_create(status));

@@ -33,7 +33,7 @@ hint_needs_position(const struct topic *t)
 
 	return (o->subscriber != NULL && o->task == TASK_READ &&
 	    (may_suggest_match(t) || may_skip(t) ||
-		t->session->queries->filter != NULL));
+		t->session->queries->guard != NULL));
 }
 
 void

@@ -27,10 +27,10 @@ struct session_queries {
 	/* For TASK_SURVEY: convert the result of querying a stored pattern into the
 	 * error to report, or BK_OK. */
 	enum bk_status (*pattern)(void *arg, enum bk_status status);
-	/* For TASK_READ: examine an existing subscription before --where changes it. May
-	 * be NULL. */
-	void (*filter)(const struct options *o, const struct topic *t,
-	    const struct bk_hub_response *position);
+	/* For TASK_READ: examine a subscription before the options change it. Return 0, or
+	 * the exit status with which the topic ends instead. May be NULL. */
+	int (*guard)(const struct options *o, const struct topic *t,
+	    enum bk_status status, const struct bk_hub_response *position);
 	void *arg;
 };
 

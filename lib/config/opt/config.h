@@ -63,8 +63,8 @@ int bk_config_set(struct bk_opt *o, const struct bk_config_line *line,
  * "= /srv/bk" names /srv/bk. */
 bool bk_config_means_dir(struct bk_bytes literal, const char *dir);
 
-/* Get the path of the user's config file, or "" if there is no home
- * directory. */
+/* Get the path of the user's config file, or "" if there is no home directory that
+ * the user can enter. */
 void bk_config_user(char path[PATH_MAX]);
 
 /* Use the settings of `program` instead of those of the running program. */
@@ -80,8 +80,6 @@ int bk_config_apply(const struct bk_program *p, const char *who);
 /* After bk_opt_parse() has failed, set the options from all sources again, and skip those
  * that are unknown or invalid. Returns -1 if a source is unreadable. */
 int bk_opt_salvage(const struct bk_program *p, int argc, char **argv);
-/* Warn about each retention limit that has no unit. */
-void bk_opt_warn_units(const struct bk_program *p);
 
 /* A setting that at least one program accepts in a config file (settings.c). */
 struct bk_setting {

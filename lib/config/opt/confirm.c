@@ -10,13 +10,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 #include <unistd.h>
-
-bool
-bk_can_confirm(void)
-{
-	return (isatty(STDIN_FILENO) && isatty(STDERR_FILENO));
-}
 
 /*
  * Return whether sudo would give its terminal to the process `group`, which is in the
@@ -45,12 +40,12 @@ gets_terminal_from_sudo(pid_t group)
 }
 
 bool
-bk_is_interactive(void)
+bk_can_confirm(void)
 {
 	/* The call fails for a terminal without job control, as under su -c. */
 	pid_t foreground = tcgetpgrp(STDIN_FILENO);
 
-	return (bk_can_confirm() &&
+	return (isatty(STDIN_FILENO) && isatty(STDERR_FILENO) &&
 	    (foreground == -1 || foreground == getpgrp() ||
 		gets_terminal_from_sudo(getpgrp())));
 }
@@ -67,14 +62,26 @@ bk_confirm(bool yes, const char *fmt, ...)
 	(void)vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
 	if (!bk_can_confirm())
-		bk_usage("%s: cannot ask for confirmation without a terminal; "
-			 "use -y to confirm",
-		    what);
+		bk_usage(
+		    "%s: cannot ask for confirmation %s; use -y to confirm",
+		    what,
+		    isatty(STDIN_FILENO) && isatty(STDERR_FILENO) ?
+			"in a background job" :
+			"without a terminal");
 	bk_print_printable(stderr, what, "? [y/N] ");
 	clearerr(stdin); /* The user may have ended a list with Ctrl-D. */
 	if (fgets(answer, sizeof(answer), stdin) == NULL ||
 	    (answer[0] != 'y' && answer[0] != 'Y'))
 		exit(1);
+}
+
+int
+bk_refuse_uncounted(const char *name)
+{
+	bk_log(BK_LOG_ERROR,
+	    "%s: refusing to discard an unknown amount of data; try again later, or use -y to confirm",
+	    name);
+	return (EX_TEMPFAIL);
 }
 
 bool

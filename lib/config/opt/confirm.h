@@ -12,11 +12,12 @@
  * declines. */
 void bk_confirm(bool yes, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/* Return whether bk_confirm() has a terminal to prompt on. */
+/* Return whether bk_confirm() has a terminal to prompt on. A background job has none,
+ * because a prompt would stop it. */
 bool bk_can_confirm(void);
-/* Like bk_can_confirm(), but false for a background job, which a prompt would stop.
- * An option that discards data only as a side effect asks only if this is true. */
-bool bk_is_interactive(void);
+/* Report that a command without a terminal and without -y cannot count what it would
+ * discard from `name`. Return EX_TEMPFAIL. */
+int bk_refuse_uncounted(const char *name);
 
 /* Say what a command removes. The line is logged only if bk_announces() is
  * true: with -v, or on a terminal without -q. Cron jobs thus stay quiet. */

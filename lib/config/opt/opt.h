@@ -49,8 +49,8 @@ enum {
 	/* --help shows only the option's name, without a description. All such
 	 * options are listed together. */
 	BK_OPT_BRIEF = 8,
-	/* The size or time decides which data is deleted, so a value without a
-	 * unit causes a warning. */
+	/* The size or time decides which data is deleted, so it needs an unambiguous
+	 * unit; see bk_limit_ambiguity(). */
 	BK_OPT_RETENTION = 16,
 	BK_OPT_NONE = 32, /* The limit can be "none", which is stored as 0. */
 	/* The option selects logs or topics, so the command needs no operand. */
@@ -85,9 +85,6 @@ struct bk_opt {
 	/* Location of the value, such as "/etc/bk/config:3"; set by the
 	 * parser. */
 	const char *where;
-	/* True if the value is a nonzero number without a unit; set by the
-	 * parser. */
-	bool lacks_unit;
 };
 
 /* Terminates an option table. */
@@ -194,6 +191,9 @@ int bk_parse_size(const char *text, int64_t *bytes, const char **why);
 int bk_parse_time(const char *text, int64_t *ns, const char **why);
 int bk_parse_bool(const char *text, bool *value, const char **why);
 int bk_parse_count(const char *text, int64_t *n, const char **why);
+/* Return why a valid size or time may not limit the retention of data, or NULL if it
+ * may. The reason is a missing unit, or the time unit "m". */
+const char *bk_limit_ambiguity(const char *text, enum bk_opt_kind kind);
 /* Format a size or time exactly, in the largest unit that divides it: "64k",
  * "1s". */
 void bk_print_size(char *out, size_t size, int64_t bytes);

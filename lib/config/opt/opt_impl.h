@@ -41,9 +41,6 @@ void bk_opt_resolve_operands(const struct bk_program *p, char **operands,
 
 /* Return whether `word` is a unit of size or time, including months and years. */
 bool bk_opt_is_unit(const char *word);
-/* Return whether `text`, or its last comma-separated part, is a nonzero number
- * without a unit. */
-bool bk_opt_is_bare_number(const char *text);
 /* Record whether the arguments in `rest`, which ends with NULL, continue the
  * size or time `value` of an option. `value` is NULL if the option has none. */
 void bk_opt_find_split(const struct bk_opt *o, const char *value,

@@ -1,10 +1,8 @@
 /*
- * opt_unit.c - detects sizes and times that may not mean what the user
- * intended: values that the shell has split into words, and values without a
- * unit.
+ * opt_unit.c - detects sizes and times that the shell has split into words.
  *
- * In "--keep-time 7 days app", the word "days" may be a unit or the name of a
- * log. Either reading could delete data, so the command is refused. There are
+ * In "--keep 7 days app", the word "days" may be a unit or the name of a
+ * topic. Either reading could delete data, so the command is refused. There are
  * two exceptions:
  *
  * - If the command needs the word as its only operand, or the value is complete
@@ -18,7 +16,6 @@
 #include "base/array.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
-#include "config/opt/config.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/opt_type.h"
 #include "config/opt/value/timestamp.h"
@@ -28,9 +25,6 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-
-/* A retention size from this many bytes on is plausible without a unit. */
-#define PLAUSIBLE_BYTES (1 << 20)
 
 /* The first option whose value continues in the arguments after it. */
 static struct {
@@ -74,8 +68,9 @@ is_quantity(const struct bk_opt *o, const char *text)
 	    bk_parse_size(last, &n, &why) == 0);
 }
 
-bool
-bk_opt_is_bare_number(const char *text)
+/* Return whether the last value of a list is a nonzero number without a unit. */
+static bool
+is_bare_number(const char *text)
 {
 	const char *comma = strrchr(text, ',');
 
@@ -108,7 +103,7 @@ has_quantity_form(const char *text)
 static bool
 may_continue(const struct bk_opt *o, const char *value, const char *word)
 {
-	if (!bk_opt_is_bare_number(value))
+	if (!is_bare_number(value))
 		return (false);
 	if (bk_opt_type_has(o->arg, BK_TYPE_SIZE | BK_TYPE_TIME))
 		return (true);
@@ -136,14 +131,14 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 	if (value != NULL)
 		(void)strlcpy(text, value, sizeof(text));
 	for (int n = 0; rest[n] != NULL && *rest[n] != '-'; n++) {
-		bool is_bare = value != NULL && bk_opt_is_bare_number(value);
+		bool is_bare = value != NULL && is_bare_number(value);
 
 		if (*text != '\0')
 			(void)strlcat(text, " ", sizeof(text));
 		if (strlcat(text, rest[n], sizeof(text)) >= sizeof(text))
 			return;
 		if (*rest[n] == '\0' ||
-		    (value != NULL && bk_opt_is_bare_number(text)) ||
+		    (value != NULL && is_bare_number(text)) ||
 		    !is_quantity(o, text) ||
 		    (split.option != NULL && split.option != o->name &&
 			!is_bare))
@@ -154,7 +149,6 @@ bk_opt_find_split(const struct bk_opt *o, const char *value, char *const *rest)
 		split.is_bare = is_bare;
 		split.only_warns = value == NULL ||
 		    (is_bare && n == 0 && rest[n][1] == '\0' &&
-			(o->flags & BK_OPT_RETENTION) == 0 &&
 			!bk_opt_type_has(o->arg, BK_TYPE_RETENTION));
 		(void)strlcpy(split.value, text, sizeof(split.value));
 	}
@@ -211,23 +205,4 @@ bk_opt_check_split(const struct bk_program *p, int noperands)
 		bk_usage("option --%s: %s lacks quotes; if '%s' is an operand "
 			 "and not a unit, put the operands before the option",
 		    split.option, split.value, split.word);
-}
-
-void
-bk_opt_warn_units(const struct bk_program *p)
-{
-	for (const struct bk_opt *o = p->opts; o->name != NULL; o++) {
-		bool is_time = o->kind == BK_OPT_TIME;
-		long long n;
-
-		if ((o->flags & BK_OPT_RETENTION) == 0 || !o->lacks_unit)
-			continue;
-		n = *(const int64_t *)o->value / (is_time ? BK_SECOND : 1);
-		if (is_time || n < PLAUSIBLE_BYTES)
-			bk_log(BK_LOG_WARNING,
-			    "%s: %s has no unit and is taken as %lld %s; add a "
-			    "unit, such as %s or %s",
-			    o->where, o->name, n, is_time ? "seconds" : "bytes",
-			    is_time ? "s" : "B", is_time ? "d" : "G");
-	}
 }

@@ -11,7 +11,7 @@ struct unit {
 /* The units for printing limits. put_limit() requires that each array starts
  * with the largest unit and ends with a unit of size 1. */
 static const struct unit ages[] = {{86400000, "d"}, {3600000, "h"},
-    {60000, "m"}, {1000, "s"}, {1, "ms"}};
+    {60000, "min"}, {1000, "s"}, {1, "ms"}};
 static const struct unit sizes[] = {{1 << 30, "G"}, {1 << 20, "M"},
     {1 << 10, "k"}, {1, "B"}};
 static const struct unit counts[] = {{1, ""}};

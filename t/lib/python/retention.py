@@ -25,7 +25,7 @@ class Limits:
                       rng.choice([0, 0, 8000]))
 
     def options(self) -> list[str]:
-        return ["--keep-time", f"{self.seconds}s", "--keep-size", str(self.size)]
+        return ["--keep-time", f"{self.seconds}s", "--keep-size", f"{self.size}B"]
 
     def __str__(self) -> str:
         return " and ".join([f"{self.seconds} s"] * (self.seconds > 0)

@@ -84,9 +84,9 @@ class Scenario:
             for topic in TOPICS:
                 rule = self.rng.choice(["none", "1s", "3", "1k", "1d"])
                 step(f"{region.name} keeps {rule} of {topic}")
-                region.output_of("hub-pub", "--keep", rule, topic)
+                region.output_of("hub-pub", "-y", "--keep", rule, topic)
         for topic, (rule, _) in ARCHIVES.items():
-            self.east.output_of("hub-pub", "--keep", rule, topic)
+            self.east.output_of("hub-pub", "-y", "--keep", rule, topic)
 
     def worker(self, region: Region, name: str, number: int, *options: str) -> Client:
         """A frozen worker of an exclusive subscription exits 77 after a takeover."""

@@ -101,10 +101,10 @@ if sys.argv[1] != "close":
 
 @test "a diagnostic does not reset the connection of a sender that has left" {
 	seq 20000 >lines
-	# A limit without a unit causes a warning before any input is read.
-	serve close bk-add -v --keep-time 9999 app <lines
+	# The tools log the debugging messages of -vv before they read any input.
+	serve close bk-add -vv app <lines
 	bk-read app | cmp - lines
-	bk-ledger export app | serve close bk-ledger import --keep-time 9999 copy
+	bk-ledger export app | serve close bk-ledger import -vv copy
 	bk-read copy | cmp - lines
 	start_hub h1 --shards 1
 	hub-sub -s me -c 0 news
@@ -113,7 +113,7 @@ if sys.argv[1] != "close":
 }
 
 @test "a sender that stays gets acknowledgements, and the result only with -v" {
-	[ "$(seq 2 | serve shutdown bk-add -o '%e ' --keep-time 9999 app)" = '0 1 ' ]
+	[ "$(seq 2 | serve shutdown bk-add -o '%e ' --keep-time 9d app)" = '0 1 ' ]
 	[[ $(seq 2 | serve shutdown bk-add -v app) = *'app: 2 entries stored'* ]]
 }
 
@@ -134,10 +134,10 @@ with_broken_stderr() {
 	seq 1000 >lines
 	start_hub h1 --shards 1
 	for kind in pipe file; do
-		with_broken_stderr $kind bk-add -vv --keep-time 9999 $kind <lines
+		with_broken_stderr $kind bk-add -vv $kind <lines
 		with_broken_stderr $kind bk-read -vv $kind | cmp - lines
 		bk-ledger export $kind |
-		    with_broken_stderr $kind bk-ledger import --keep-time 9999 $kind.copy
+		    with_broken_stderr $kind bk-ledger import -vv $kind.copy
 		bk-read $kind.copy | cmp - lines
 		hub-sub -s me -c 0 $kind
 		with_broken_stderr $kind hub-pub -vv $kind <lines

@@ -121,13 +121,14 @@ has_expired() {
 	has_logs a.stays
 }
 
-@test "a limit without a unit causes a warning, and an invalid one an error" {
+@test "a limit that is invalid or lacks a unit is an error" {
 	for command in 'bk-add -m 1 log' 'bk-ledger config'; do
 		read -ra words <<<"$command"
-		configure 'keep-time 30' 'keep-size 10'
-		run -0 --separate-stderr "${words[@]}"
-		[[ $stderr = *'config:2: keep-time has no unit and is taken as 30 seconds'* ]]
-		[[ $stderr = *'config:3: keep-size has no unit and is taken as 10 bytes'* ]]
+		for setting in 'keep-time 30' 'keep-size 10'; do
+			configure "$setting"
+			run -78 "${words[@]}"
+			[[ $output = *"config:2: ${setting% *}: has no unit"* ]]
+		done
 		configure 'keep-time 1 month'
 		run -78 "${words[@]}"
 		[[ $output = *'config:2: keep-time: is ambiguous'* ]]

@@ -156,7 +156,7 @@ open_writer() {
 	start all bk-read -F log
 	wait_until 60 has_printed all '1 2'
 	suspend_process all
-	bk-ledger set --keep-time 200ms log
+	bk-ledger set -y --keep-time 200ms log
 	wait_until 60 states_are CLOSED:-1
 	kill -CONT "${pid[all]}"
 	bk-ledger set --keep-time 0 log
@@ -173,7 +173,7 @@ open_writer() {
 	reads 1 --cursor cursor log
 	bk-ledger close log
 	seq 1000 | add
-	bk-ledger set --keep-size 2k log
+	bk-ledger set -y --keep-size 2k log
 	wait_until 60 states_are PARKED:999
 	reads "$(seq 1000 | xargs)" --cursor cursor log
 }

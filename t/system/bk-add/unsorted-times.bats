@@ -172,7 +172,7 @@ has_entries() { [ "$(bk-read log | wc -l)" -eq "$1" ]; }
 	has_entries 4
 	stop b1
 	start_bookie b1 --gc-interval 100ms
-	bk-ledger set --keep-time 200ms log
+	bk-ledger set -y --keep-time 200ms log
 	wait_until 60 prints_nothing bk-read log
 	bk-ledger set --keep-time 1d log
 	dated 5 4 | bk-add --line-time log

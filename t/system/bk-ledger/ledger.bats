@@ -281,7 +281,7 @@ lock_owner() {
 	[ "$(bk-read log)" = 3 ]
 
 	for i in 4444 55555 6666; do echo "$i" | bk-add -E 2 -W 2 -A 2 log; done
-	bk-ledger truncate -y --size 6 log
+	bk-ledger truncate -y --size 6B log
 	[ "$(bk-read log)" = $'55555\n6666' ]
 	run -0 bk-ledger truncate -y --older 1h log
 	[ -z "$output" ]
@@ -303,15 +303,15 @@ count_ledgers() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 	[ "$(bk-read log)" = $'3\n4' ]
 	bk-ledger show log | grep -q $'^keep-count\t2$'
 
-	bk-ledger set --keep-count 0 --keep-size 10 log
+	bk-ledger set -y --keep-count 0 --keep-size 10B log
 	run -64 bk-ledger set log
-	run -66 bk-ledger set --keep-size 10 nolog
+	run -66 bk-ledger set -y --keep-size 10B nolog
 	for i in 5555 6666 7777 8888 9999; do echo $i | bk-add log; done
 	bk-read log | head -n 1 | grep -q '^[5-7]'
 	bk-ledger compact --now
 	[ "$(bk-read log)" = $'7777\n8888\n9999' ]
 
-	bk-ledger set --keep-size 0 --keep-time 1s log
+	bk-ledger set -y --keep-size 0 --keep-time 1s log
 	wait_until 60 older_than 1 log
 	wait_until 60 would_compact 3
 	[ "$(count_ledgers log)" -eq 3 ]

@@ -28,7 +28,7 @@ check_offset() {
 	bk-add -m 4 log
 	prints_nothing bk-ledger truncate -y --older 30d log
 	compacts_to "$(seq 4)"
-	bk-ledger set --keep-time 100ms log
+	bk-ledger set -y --keep-time 100ms log
 	wait_until 60 compacts_to ''
 }
 
@@ -153,7 +153,7 @@ with_jump() {
 	bk-ledger create --keep-time 30d log
 	bk-add -m 1 log
 	bk-add -m 2 log
-	with_jump bk-ledger set --keep-time 200ms log
+	with_jump bk-ledger set -y --keep-time 200ms log
 	expires() { with_jump bk-ledger compact && prints_nothing bk-read log; }
 	wait_until 60 expires
 }
@@ -404,6 +404,6 @@ held_logs() {
 	with_jump bk-ledger create --keep-time 7d other
 	with_jump bk-ledger compact
 	bk-ledger compact
-	bk-ledger import --keep-time 7d log <old.export
+	bk-ledger import --keep-time 7d --age-limits keep log <old.export
 	compacts_to "$(seq 2)"
 }

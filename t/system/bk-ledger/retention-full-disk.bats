@@ -52,14 +52,14 @@ recovers() {
 # bats test_tags=slow
 @test "--keep-size frees a disk that bk-ship -F has filled" {
 	fill_by_following
-	bk-ledger set --keep-size 2M app
+	bk-ledger set -y --keep-size 2M app
 	recovers
 }
 
 # bats test_tags=slow
 @test "--keep-time frees a full disk without a command" {
 	fill_by_following
-	bk-ledger set --keep-time 1s app
+	bk-ledger set -y --keep-time 1s app
 	wait_until 90 grep -q 'continuing after a wait' w.log
 }
 
@@ -75,7 +75,7 @@ is_empty() { prints_nothing bk-read app; }
 	wait_until 60 has_last_line
 	kill -USR2 "${pid[b1]}"
 	wait_until 60 mode_is read-only
-	bk-ledger set --keep-time 1s app
+	bk-ledger set -y --keep-time 1s app
 	wait_until 60 is_empty
 	bk-ledger set --keep-time 0 app
 	kill -USR2 "${pid[b1]}"

@@ -19,7 +19,7 @@ log_is() { [ "$(bk-read "${@:2}" log)" = "$1" ]; }
 # expires [OPTION...]: sets a short limit, waits until the log is empty and its
 # ledgers are deleted, and removes the limit. The options are for bk-read.
 expires() {
-	bk-ledger set --keep-time 200ms log
+	bk-ledger set -y --keep-time 200ms log
 	wait_until 60 log_is '' "$@"
 	wait_until 60 has_one_ledger
 	bk-ledger set --keep-time 0 log
@@ -85,10 +85,10 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 	exec 7>lines
 	echo first >&7
 	wait_until 60 log_is first
-	bk-ledger set --keep-time 1ms log
+	bk-ledger set -y --keep-time 1ms log
 	# Once a later log has expired, a pass has seen the first one.
 	bk-add -m marker other
-	bk-ledger set --keep-time 1ms other
+	bk-ledger set -y --keep-time 1ms other
 	wait_until 60 prints_nothing bk-read other
 	log_is first
 	bk-ledger set --keep-time 0 log
@@ -101,9 +101,9 @@ has_one_ledger() { [ "$(bk-ledger list | wc -l)" -eq 1 ]; }
 
 @test "size and count limits apply without a writer, and keep the last ledger" {
 	for i in 1 2 3; do bk-add -m "$i" log; done
-	bk-ledger set --keep-count 2 --keep-time 1d log
+	bk-ledger set -y --keep-count 2 --keep-time 1d log
 	wait_until 60 log_is $'2\n3'
-	bk-ledger set --keep-size 1B log
+	bk-ledger set -y --keep-size 1B log
 	wait_until 60 log_is 3
 }
 
@@ -132,7 +132,7 @@ compacts_to_nothing() { bk-ledger compact && log_is ''; }
 	wait_until 60 log_is "$(seq 3)"
 	[ "$(bk-read --wait -f -c 3 kept)" = "$(seq 3)" ]
 	kill -STOP "${pid[kept]}" "${pid[log]}"
-	bk-ledger set --keep-time 1s log
+	bk-ledger set -y --keep-time 1s log
 	bk-ledger set --keep-time 1d kept
 	wait_until 120 compacts_to_nothing
 	bk-ledger compact

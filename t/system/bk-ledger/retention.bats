@@ -59,7 +59,7 @@ finish_writer() {
 	start_writer
 	kilobytes 200 | send
 	has_ledgers 1
-	bk-ledger set --keep-size 100k log
+	bk-ledger set -y --keep-size 100k log
 	wait_until 60 has_ledgers 2
 	kilobytes 500 | tr 0 x | send
 	finish_writer
@@ -71,7 +71,7 @@ finish_writer() {
 @test "the last entries of an idle writer expire under --keep-time" {
 	start_writer
 	seq 10 | send
-	bk-ledger set --keep-time 1s log
+	bk-ledger set -y --keep-time 1s log
 	wait_until 60 log_is ''
 	has_ledgers 1
 	bk-ledger set --keep-time 0 log
@@ -177,7 +177,7 @@ keeps_expired_ledger() {
 	bk-add -m last log
 	[ "$(count_ledgers)" -gt 3 ]
 	is_silent --count 3
-	bk-ledger set --keep-count 2 log
+	bk-ledger set -y --keep-count 2 log
 	bk-ledger compact
 	log_is "$(kilobytes 300; echo last)"
 }
@@ -198,7 +198,7 @@ keeps_expired_ledger() {
 	start_writer --raw
 	seq 10 | tee stream >&7
 	wait_until 60 log_is "$(seq 10)"
-	bk-ledger set --keep-size 1k --keep-time 1s --roll-size 1k log
+	bk-ledger set -y --keep-size 1k --keep-time 1s --roll-size 1k log
 	bk-ledger truncate -y --size 0 --older 1ms log
 	kilobytes 2000 | tee -a stream >&7
 	finish_writer

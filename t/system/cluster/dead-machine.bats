@@ -45,7 +45,7 @@ is_empty() {
 # bats test_tags=slow,memcheck
 @test "the other bookies survive the expiry of a dead writer's ledger" {
 	lose_machine
-	bk-ledger set --keep-time 200ms log
+	bk-ledger set -y --keep-time 200ms log
 	wait_until 60 is_empty
 	bk-add -E 2 -W 2 -A 2 -m alive other
 	[ "$(bk-read other)" = alive ]

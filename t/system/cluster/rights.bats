@@ -81,7 +81,7 @@ unchanged() {
 	for id in 1 2 3; do
 		as owner bk-add -m "night $id" b.log
 	done
-	as owner bk-ledger set --keep-count 3 b.log
+	as owner bk-ledger set -y --keep-count 3 b.log
 	as other bk-add -m mine a.log
 	closed=$(as owner bk-ledger list -o '%l\n' b.log | head -1)
 	id=$(as service bk-ledger create)
@@ -105,7 +105,7 @@ unchanged() {
 		bk-read --recover b.live
 		bk-read --recover $id
 		bk-ledger create --keep-count 1 b.new
-		bk-ledger set --keep-count 1 a.log b.log
+		bk-ledger set -y --keep-count 1 a.log b.log
 		bk-ledger close b.log
 		bk-ledger close --fence a.log b.live
 		bk-ledger recover $id
@@ -238,7 +238,7 @@ unchanged() {
 	start_bookies 3
 	cp plain.conf service.conf
 	bk-add "${quorum[@]}" -m old b.log
-	bk-ledger set --keep-count 1 b.log
+	bk-ledger set -y --keep-count 1 b.log
 	start_writer plain b.live "${quorum[@]}"
 	bk-ledger dump >before
 	suspend_process b2 b3

@@ -35,7 +35,7 @@ on_terminal() {
 	[ "$(bk-read app | wc -l)" -eq 1010 ]
 }
 
-@test "a new limit that deletes at once asks on a terminal, but not in a script" {
+@test "a new limit that deletes at once asks on a terminal, and needs -y in a script" {
 	new_cluster
 	start_bookies 3 --gc-interval 1h
 	seq 1000 | bk-add app
@@ -49,13 +49,40 @@ on_terminal() {
 	run -0 --separate-stderr bk-ledger set -n --keep-time 1ms app
 	[ "$output" = '' ]
 	[[ $stderr = *'app: the new limits would delete 2 ledgers with 1010 entries'* ]]
+	run -64 bk-ledger set -q --keep-count 1 web app </dev/null
+	[[ $output = *'1 ledger with 1000 entries'*'use -y'* ]]
 	[ "$(bk-ledger show web; bk-ledger show app)" = "$before" ]
 	run -0 on_terminal n bk-ledger set --keep-time 30d app
 	[ "$output" = '' ]
-	run -0 on_terminal n bk-ledger set -y --keep-size 1 app
+	run -0 on_terminal n bk-ledger set -y --keep-size 1B app
 	[[ $output != *y/N* ]]
-	run -0 bk-ledger set --keep-count 1 app
-	[ "$output" = '' ]
+	prints_nothing bk-ledger set -y --keep-count 1 app
+}
+
+@test "a script needs no -y for a limit that is stored or looser, or that deletes nothing" {
+	new_cluster
+	start_bookies 3 --gc-interval 1h
+	for i in 1 2 3; do bk-add -m $i app; done
+	bk-ledger set -y --keep-count 1 app
+	[ "$(bk-read app | wc -l)" -eq 3 ]
+	prints_nothing bk-ledger set --keep-count 1 app
+	prints_nothing bk-ledger set --keep-count 1 --keep-size 1G app
+	prints_nothing bk-ledger set --keep-count 2 app
+}
+
+@test "a script cannot set a limit whose effect is unknown" {
+	new_cluster
+	start_bookies 3 --gc-interval 1h
+	mkfifo pipe
+	exec 7<>pipe
+	echo open >&7
+	start writer bk-add web pipe
+	[ "$(bk-read --wait -f -c 1 web)" = open ]
+	stop writer KILL
+	for i in 1 2 3; do stop b$i; done
+	run -75 bk-ledger set --keep-time 1ms web </dev/null
+	[[ $output = *'web: refusing to discard an unknown amount'* ]]
+	bk-ledger show web | grep -x $'keep-time\t0'
 }
 
 # bats test_tags=quick

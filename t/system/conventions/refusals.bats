@@ -85,7 +85,7 @@ mix() {
 	refused 66 bk-ledger set --keep-time 1h 30m a
 	[[ $output = *"--keep-time '1h 30m'"* ]]
 	refused 66 bk-ledger truncate -y --older 1s 30ms a
-	refused 66 bk-ledger truncate -y --older 1 month a
+	refused 64 bk-ledger truncate -y --older 1 month a
 	refused 66 bk-ledger delete -y "$spare" weeks
 	[[ $output = *"'$spare weeks' is taken as a ledger and a log"* ]]
 	refused 69 bk-ledger compact --pause 1h --bookie "127.0.0.1:${port[b1]}" --bookie typo

@@ -170,10 +170,10 @@ serve() {
 	new_cluster
 	start_bookies 3
 	start_hub h
-	hub-pub --keep '10m, 30 days, 1.5 GB, 1000' t
+	hub-pub --keep '10min, 30 days, 1.5 GB, 1000' t
 	# The first rule is ten bytes, and the second is less than a millisecond.
 	hub-pub --keep 0.00001M t
-	run -64 hub-pub --keep 0.00001m t
+	run -64 hub-pub --keep 0.00001min t
 	for rule in 1,5G 1,500 7d,10,000; do
 		run -64 hub-pub --keep "$rule" t
 		[[ $output = *ambiguous* ]]

@@ -8,6 +8,7 @@ load ../../lib/shell/common
 load ../../lib/shell/acceptance
 load ../../lib/shell/subs
 load ../../lib/shell/jobs
+load ../../lib/shell/timers
 
 # answer REPLY COMMAND: runs a shell command on a terminal, and replies to any question.
 answer() {
@@ -30,6 +31,13 @@ asks_nothing() {
 	[[ $status = 0 && $output != *'[y/N]'* ]] || fail "$1: $status: $output"
 }
 
+# is_refused COMMAND: the command has no terminal to ask on.
+is_refused() {
+	run answer y "$1"
+	[[ $status = 64 && $output = *'use -y'* && $output != *'[y/N]'* ]] ||
+	    fail "$1: $status: $output"
+}
+
 @test "-n, --since, --where and --bound ask before they discard a backlog" {
 	minimal_region
 	publish_backlog 20
@@ -49,7 +57,7 @@ asks_nothing() {
 	lag_is 5
 }
 
-@test "hub-sub asks no script or background job, and nobody who would lose nothing" {
+@test "hub-sub asks nobody who would lose nothing, and refuses scripts and background jobs" {
 	minimal_region
 	sub -s x -c 0 t
 	seq 20 | hub-pub -H k=v t
@@ -62,29 +70,73 @@ asks_nothing() {
 	asks '15 messages of other subscribers' 'hub-sub -s new --bound 5 -c 0 t'
 	asks_nothing 'hub-sub -s x -c 0 --seek +1 t'
 	asks_nothing 'hub-sub -s x -c 0 -n 18 --yes t'
-	asks_nothing 'hub-sub -s x -c 0 -n 17 t </dev/null'
-	asks_nothing 'hub-sub -s x -c 0 -n 16 t 2>log'
-	asks_nothing 'set -m; hub-sub -s x -c 0 -n 15 t & wait $!'
-	lag_is 15
+	is_refused 'hub-sub -s x -c 0 -n 17 t </dev/null'
+	is_refused 'set -o pipefail; hub-sub -s x -c 0 -n 16 t 2>&1 | cat'
+	is_refused 'set -m; hub-sub -s x -c 0 -n 15 t & wait $!'
+	lag_is 18
 	asks_nothing 'hub-sub -s x -c 0 --seek end --where a=b t'
 }
 
-@test "without a question, --where says what it discards, and nothing else" {
+@test "a script discards no backlog without -y, and may repeat the stored values" {
+	minimal_region
+	publish_backlog 20
+	local options
+	wait_until 60 prints_nothing sub --peek --since 1s t
+	for options in '-n 5' '--since 1s' '--where k=v' '--bound 4'; do
+		# shellcheck disable=SC2086 # several words
+		{
+			run -64 sub -qs x $options --drain t
+			[[ $output = *' of the 20 unacknowledged messages'*'use -y'* ]]
+			run -64 sub -s x $options --wait --shared --drain --match 't*'
+			run -75 sub -s x $options --drain --topics <(echo t)
+			[[ $output = *'cannot count'*'use -y'* ]]
+		}
+	done
+	hub-relay -J --list subscriptions | jq -es 'map(.lag, .where, .bound | values) == [20]'
+	sub -ys x --where k=v --bound 30 -c 0 t
+	prints_nothing sub -s x --where k=v --bound 30 --drain t
+	seq 3 | hub-pub t
+	prints_nothing sub -s x --where k=v --bound 30 --drain --topics <(echo t)
+	prints_nothing sub -s x --where k=w --drain t
+	run -0 sub -s new -n 1 --drain --topics <(echo t)
+}
+
+@test "a script exits 75 if no hub counts its loss, and a standby waits for the hub" {
+	minimal_region
+	sub -s y --where k=v -c 0 t
+	publish_backlog 3
+	hub-pub -H k=v -m 4 t
+	suspend_process h1
+	start same hub-sub -v -s y --where k=v --wait -c 1 t
+	start moved hub-sub -s x -n 1 --wait --drain t
+	start_skippable script hub-sub -s x -n 1 --drain t
+	skip_to_end script
+	[ "$status" -eq 75 ]
+	grep 'refusing to discard an unknown amount' script.log
+	kill -CONT "${pid[h1]}"
+	await same
+	[ "$status $(<same.out)" = '0 4' ]
+	await moved
+	[[ $status = 64 || $status = 75 ]]
+	lag_is 4
+}
+
+@test "with -y, --where says what it discards, and nothing else" {
 	minimal_region
 	publish_backlog 20
 	hub-pub -H k=v -H a=b -m 21 t
-	run -0 sub -s x --where k=v -c 0 t
+	run -0 sub -ys x --where k=v -c 0 t
 	[[ $output = *'--where discards 20 of the 21 '* ]]
 	run -0 sub -s x --where k=v --where a=b -c 0 t
 	[[ $output != *discard* ]]
-	run -0 sub -s x --where k=w --drain --topics <(echo t)
+	run -0 sub -ys x --where k=w --drain --topics <(echo t)
 	[[ $output = *'--where discards up to 21 of the 21 '* ]]
 }
 
-@test "without a question, --where does not read a large backlog in advance" {
+@test "with -y, --where does not read a large backlog in advance" {
 	minimal_region
 	publish_backlog 10001
-	run -0 sub -s x --where k=v -c 0 t
+	run -0 sub -ys x --where k=v -c 0 t
 	[[ $output = *'--where discards up to 10001 of the 10001 '* ]]
 }
 
@@ -97,11 +149,11 @@ asks_nothing() {
 	seq 3 | cmp - got
 }
 
-@test "bk-ledger set does not ask a background job either" {
+@test "bk-ledger set refuses a background job too" {
 	bk-add -m 1 app
 	bk-add -m 2 app
 	asks 'change the limits of app' 'bk-ledger set --keep-count 1 app'
-	asks_nothing 'set -m; bk-ledger set --keep-count 1 app & wait $!'
+	is_refused 'set -m; bk-ledger set --keep-count 1 app & wait $!'
 }
 
 # In a pipeline, sudo starts the command in the background of a terminal of its own.
@@ -121,10 +173,10 @@ asks_nothing() {
 	lag_is 20
 	run -0 answer y "$sudo hub-sub -s x -n 18 -c 0 t | cat"
 	lag_is 18
-	asks_nothing "set -m; $sudo hub-sub -s x -n 17 -c 0 t | cat & wait \$!"
-	asks_nothing "$sudo bash -c 'set -m; hub-sub -s x -n 16 -c 0 t & wait \$!'"
-	asks_nothing "$sudo hub-sub -s x -n 15 -c 0 t </dev/null | cat"
-	lag_is 15
+	is_refused "set -m; $sudo hub-sub -s x -n 17 -c 0 t | cat & wait \$!"
+	is_refused "$sudo bash -c 'set -m; hub-sub -s x -n 16 -c 0 t & wait \$!'"
+	is_refused "$sudo hub-sub -s x -n 15 -c 0 t </dev/null | cat"
+	lag_is 18
 }
 
 @test "the stated number is what the subscriber then misses, for random options" {
@@ -199,8 +251,10 @@ asks_nothing() {
 	asks 'delete about 90 of the 100 ' 'hub-pub --keep 10k t'
 	[ "$(hub-relay --list retention t)" = 30d ]
 	asks_nothing 'hub-pub --keep 7d t && hub-pub --keep 1M t && hub-pub --keep 100 t'
-	asks_nothing 'hub-pub --kee 90 --yes t && hub-pub --keep 80 t </dev/null'
-	asks_nothing 'set -m; hub-pub --keep 70 t & wait $!'
+	asks_nothing 'hub-pub --kee 70 --yes t && hub-pub --keep 70 t </dev/null'
+	is_refused 'hub-pub --keep none t </dev/null'
+	[[ $output != *changes* ]]
+	is_refused 'set -m; hub-pub --keep 65 t & wait $!'
 	run -0 answer y 'hub-pub --keep 60 t'
 	[[ $output = *'delete 10 of the 70 '* ]]
 	[ "$(hub-relay --list retention t)" = 60 ]

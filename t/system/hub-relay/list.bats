@@ -104,7 +104,7 @@ lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort e
 @test "a retention rule is shown in the form that --keep accepts" {
 	local rule
 	region 1
-	for rule in none 7d 90m,100M,1000 1500ms,1000B 5; do
+	for rule in none 7d 90min,100M,1000 1500ms,1000B 5; do
 		hub-pub t0 --keep $rule
 		[ "$(hub-relay --list retention t0)" = $rule ]
 	done

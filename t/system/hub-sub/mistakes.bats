@@ -137,12 +137,12 @@ topics() { hub-relay --list topics | sort | xargs; }
 	seq 9 | hub-pub t
 	run -0 sub -s x -c 0 --seek +2 t
 	[[ $output = *'--seek skipped the unacknowledged messages 1 to 2;'* ]]
-	run -0 sub -s x -c 0 --bound 4 t
+	run -0 sub -s x -c 0 -y --bound 4 t
 	[[ $output = *'--bound skipped the unacknowledged messages 3 to 5;'* ]]
 	run -0 --separate-stderr hub-pub --keep 8d t
 	[ -z "$(said)" ]
-	run -0 hub-pub --keep 8m t
-	[[ $output = *'changes from 8d to 8m;'* ]]
+	run -0 hub-pub --keep 8min t
+	[[ $output = *'changes from 8d to 8min;'* ]]
 	run -64 hub-relay --delete t </dev/null
 	[[ $output = *'subscriptions: 1, unacknowledged messages: 4,'* ]]
 	run -0 sub -s x -y --unsubscribe t

@@ -218,7 +218,7 @@ test_printed(void)
 	    2592000000000000};
 	static const char *const times[] = {"1500ns", "1s", "90s", "30d"};
 	static const int64_t bytes[] = {0, 1000, 65536, 3LL << 30};
-	static const char *const sizes[] = {"0", "1000", "64k", "3G"};
+	static const char *const sizes[] = {"0B", "1000B", "64k", "3G"};
 	char text[32];
 
 	tap_case("times and sizes are printed in the largest exact unit");

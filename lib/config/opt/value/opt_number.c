@@ -17,6 +17,9 @@
 #define HOUR (3600 * SECOND)
 #define DIGITS "0123456789"
 #define TOO_LARGE "is too large"
+#define MINUTES_OR_MONTHS(unit) \
+	"is ambiguous: " unit " can mean minutes or months; write minutes " \
+	"as in 5min, and months in days, as in 150d"
 /* These units of time are refused, because their length varies. */
 #define CALENDAR_UNITS "mo month months y yr year years"
 
@@ -29,7 +32,7 @@ struct unit {
 };
 
 static const struct unit sizes[] = {
-    {"", 1, "b byte bytes"},
+    {"B", 1, "b byte bytes"},
     {"k", INT64_C(1) << 10, "k kb ki kib kilobyte kilobytes"},
     {"M", INT64_C(1) << 20, "m mb mi mib megabyte megabytes"},
     {"G", INT64_C(1) << 30, "g gb gi gib gigabyte gigabytes"},
@@ -42,7 +45,7 @@ static const struct unit times[] = {
     {"us", 1000, u8"us \u00b5s \u03bcs usec microsecond microseconds"},
     {"ms", 1000000, "ms msec msecs millis millisecond milliseconds"},
     {"s", SECOND, "s sec secs second seconds"},
-    {"m", 60 * SECOND, "m min mins minute minutes"},
+    {"min", 60 * SECOND, "m min mins minute minutes"},
     {"h", HOUR, "h hr hrs hour hours"},
     {"d", 24 * HOUR, "d day days"},
     {"w", 168 * HOUR, "w wk wks week weeks"},
@@ -180,10 +183,7 @@ bk_duration_scan(const char *text, int64_t *ns, const char **why)
 		if (read_term(&text, &t, why) == -1)
 			return (-1);
 		if (t.nunit == 1 && *t.unit == 'M' && previous != HOUR)
-			return (refuse(why,
-			    "is ambiguous: M can mean minutes or months; "
-			    "write minutes as in 5min, and months in "
-			    "days, as in 150d"));
+			return (refuse(why, MINUTES_OR_MONTHS("M")));
 		if (is_listed(t.unit, t.nunit, CALENDAR_UNITS))
 			return (refuse(why,
 			    "is ambiguous: months and years vary in "
@@ -208,6 +208,26 @@ bk_parse_time(const char *text, int64_t *ns, const char **why)
 {
 	*why = "is not a time like 100ms, 5s, 10m, 30d";
 	return (bk_duration_scan(text, ns, why));
+}
+
+const char *
+bk_limit_ambiguity(const char *text, enum bk_opt_kind kind)
+{
+	const char *ignored;
+	struct term t;
+
+	/* Zero means the same in every unit. */
+	if (strpbrk(text, "123456789") == NULL)
+		return (NULL);
+	while (read_term(&text, &t, &ignored) == 0) {
+		if (t.nunit == 0)
+			return (kind == BK_OPT_TIME ?
+				"has no unit; add s, min, h, d or w, as in 7d" :
+				"has no unit; add B, k, M, G or T, as in 10G");
+		if (kind == BK_OPT_TIME && is_listed(t.unit, t.nunit, "m"))
+			return (MINUTES_OR_MONTHS("m"));
+	}
+	return (NULL);
 }
 
 int

@@ -234,7 +234,7 @@ load ../../../lib/shell/rotation
 @test "a ledger that only records rotations does not count towards --keep-count" {
 	echo 1 >"$file"
 	resume
-	bk-ledger set --keep-count 2 log
+	bk-ledger set -y --keep-count 2 log
 	for name in app.log-2030010{1..5}; do
 		mv "$file" "logs/$name"
 		tick

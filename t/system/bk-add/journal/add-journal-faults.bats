@@ -171,7 +171,7 @@ revert() {
 	take_snapshot
 	journal_say 2
 	resume
-	bk-ledger set --keep-time 1ms log
+	bk-ledger set -y --keep-time 1ms log
 	bk-ledger compact
 	bk-ledger set --keep-time 0 log
 	revert

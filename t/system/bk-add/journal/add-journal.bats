@@ -57,7 +57,7 @@ socket.send_fds(s, [], [fd])' "$1")
 	journal_say 1
 	resume
 	resume
-	bk-ledger set --keep-count 1 log
+	bk-ledger set -y --keep-count 1 log
 	resume
 	prints_nothing bk-read log
 	bk-ledger set --keep-count 0 log
@@ -152,7 +152,7 @@ socket.send_fds(s, [], [fd])' "$1")
 	run -0 resume -- -t test
 	[ -z "$output" ]
 	says '1 2 3'
-	bk-ledger set --keep-time 1ms log
+	bk-ledger set -y --keep-time 1ms log
 	bk-ledger compact
 	prints_nothing bk-read log
 	bk-ledger set --keep-time 0 log
@@ -369,7 +369,7 @@ has_messages() {
 expires() {
 	journal_say before
 	resume "$@"
-	bk-ledger set --keep-time 1ms log
+	bk-ledger set -y --keep-time 1ms log
 	bk-ledger compact
 	prints_nothing bk-read "$@" log
 	bk-ledger set --keep-time 0 log

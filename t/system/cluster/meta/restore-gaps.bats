@@ -327,7 +327,7 @@ restore_old_ensemble() {
 	add -m 1 plain
 	add -m 2 plain
 	for n in 1 2 3; do add -m $n app; done
-	bk-ledger set --keep-count 4 app
+	bk-ledger set -y --keep-count 4 app
 	mkfifo pipe
 	exec 7<>pipe
 	start writer sh -c 'exec bk-add -E 1 -W 1 -A 1 -o "%s\n" app <pipe 7>&-'

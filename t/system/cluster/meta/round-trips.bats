@@ -159,7 +159,7 @@ lose_close() {
 
 @test "a close with a lost response succeeds after retention deletes the ledger" {
 	proxied_cluster 3
-	lose_close 'bk-ledger set --keep-count 1 log && bk-add -m 4 log'
+	lose_close 'bk-ledger set -y --keep-count 1 log && bk-add -m 4 log'
 	echo 4 >input
 	log_equals_input
 }
