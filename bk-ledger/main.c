@@ -59,6 +59,8 @@ static const struct command commands[] = {
     {"restore", NULL, command_restore},
     {"dump", "save and load the metadata, without the entries", command_dump},
     {"load", NULL, command_load},
+    {"admit", "admit a machine's key, and revoke it", command_admit},
+    {"revoke", NULL, command_revoke},
     {"keygen", "generate an encryption key for --seal", command_keygen},
     {"config", "validate settings and show where they come from",
 	command_config},

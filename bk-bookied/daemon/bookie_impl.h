@@ -32,6 +32,7 @@ struct bookie {
 	struct generation generation;
 	struct id_lock *id_lock;
 	struct server *server;
+	struct bk_admission *admission;
 	struct admin_socket *admin;
 	struct gc *gc;
 	struct expiry *expiry;

@@ -1,6 +1,7 @@
 /* cluster_nodes.c - saves the cluster-wide nodes, and recognizes their records. */
 #include "bk-ledger/backup/cluster_nodes.h"
 
+#include "meta/admission/admitted.h"
 #include "meta/underrep/underrep.h"
 
 #define FORCED_PREFIX BK_FORCED_PATH "/"
@@ -8,7 +9,7 @@
 /* BK_UNDERREP_UNTIL precedes BK_UNDERREP_DISABLE, so that an interrupted restore cannot leave
  * repair disabled without an end time. */
 static const char *const single_nodes[] = {BK_UNDERREP_DELAY, BK_UNDERREP_UNTIL,
-    BK_UNDERREP_DISABLE, CLOCK_HISTORY, NULL};
+    BK_UNDERREP_DISABLE, CLOCK_HISTORY, BK_ADMITTED_PATH, NULL};
 
 static enum bk_status
 save_node(const struct bk_tree *t, struct manifest_output *out, const char *key)

@@ -1,6 +1,7 @@
 /* restore_nodes.c - stores the cluster-wide nodes of a backup; see cluster_nodes.h. */
 #include "bk-ledger/backup/restore_impl.h"
 
+#include "bk-ledger/admission/admission.h"
 #include "bk-ledger/backup/cluster_nodes.h"
 #include "bk-ledger/common/last_backup.h"
 
@@ -55,9 +56,12 @@ restore_nodes(struct restore *r)
 			bk_log(BK_LOG_WARNING,
 			    "automatic repair was suspended at the time of the backup; 'bk-ledger replicate --on' resumes it early");
 		bk_tree_path(&r->s->tree, path, "%s", record->key);
-		status = strcmp(record->key, CLOCK_HISTORY) == 0 ?
-		    restore_clock_history(r, path, record->data) :
-		    restore_put(r, path, record->data);
+		if (strcmp(record->key, CLOCK_HISTORY) == 0)
+			status = restore_clock_history(r, path, record->data);
+		else if (strcmp(record->key, BK_ADMITTED_PATH) == 0)
+			status = admission_restore(&r->s->tree, record->data);
+		else
+			status = restore_put(r, path, record->data);
 	}
 	/* The alert on the age of the last backup then fires unless new backups follow. */
 	if (status == BK_OK)

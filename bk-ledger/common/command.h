@@ -7,6 +7,7 @@
 #ifndef LEDGER_COMMAND_H
 #define LEDGER_COMMAND_H
 
+int command_admit(int argc, char **argv);
 int command_backup(int argc, char **argv);
 int command_balance(int argc, char **argv);
 int command_bookie(int argc, char **argv);
@@ -32,6 +33,7 @@ int command_owner(int argc, char **argv);
 int command_recover(int argc, char **argv);
 int command_replicate(int argc, char **argv);
 int command_restore(int argc, char **argv);
+int command_revoke(int argc, char **argv);
 int command_set(int argc, char **argv);
 int command_show(int argc, char **argv);
 int command_status(int argc, char **argv);

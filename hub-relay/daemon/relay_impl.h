@@ -26,6 +26,7 @@ struct relay {
 	struct bk_client reserve, degraded;
 	struct bk_hub_info self;
 	struct server *server;
+	struct bk_admission *admission;
 	struct remotes remotes;
 	struct peer_sync peers;
 	struct bk_signal *signals[NSIGNALS];

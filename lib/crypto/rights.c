@@ -314,6 +314,20 @@ bk_rights_include(const struct bk_rights *r, const struct bk_rights *other)
 }
 
 bool
+bk_rights_equal(const struct bk_rights *r, const struct bk_rights *other)
+{
+	for (size_t i = 0; i < r->n && i < other->n; i++) {
+		const struct bk_grant *a = &r->all[i], *b = &other->all[i];
+
+		if (a->right != b->right || a->is_own != b->is_own ||
+		    (a->pattern == NULL) != (b->pattern == NULL) ||
+		    (a->pattern != NULL && strcmp(a->pattern, b->pattern) != 0))
+			return (false);
+	}
+	return (r->n == other->n);
+}
+
+bool
 bk_rights_by_name(const struct bk_rights *r, enum bk_right right)
 {
 	for (size_t i = 0; i < r->n; i++)

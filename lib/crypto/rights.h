@@ -84,6 +84,8 @@ bool bk_rights_allow(const struct bk_rights *r, enum bk_right right,
 /* Return whether r grants everything that `other` grants. */
 bool bk_rights_include(const struct bk_rights *r,
     const struct bk_rights *other);
+/* Return whether both list the same rights in the same order. Limits may differ. */
+bool bk_rights_equal(const struct bk_rights *r, const struct bk_rights *other);
 /* Return whether r contains a grant of `right` that is limited to a name
  * pattern, such as "read=logs-*", or to the peer's own logs. */
 bool bk_rights_by_name(const struct bk_rights *r, enum bk_right right);

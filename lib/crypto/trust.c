@@ -31,6 +31,8 @@ struct bk_trust {
 	struct lines lines;
 	struct bk_tls *tls;
 	uint64_t generation, reloads;
+	const struct bk_key_source *source;
+	uint64_t source_changes;
 	void (*refresh)(void);
 	LIST_HEAD(, bk_trust_watch) watches;
 };
@@ -265,11 +267,19 @@ bk_trust_use_tls(struct bk_trust *t, const struct bk_tls_config *config,
 	return (t->tls != NULL ? 0 : -1);
 }
 
+static void
+call_watches(struct bk_trust *t)
+{
+	struct bk_trust_watch *w;
+
+	LIST_FOREACH(w, &t->watches, next)
+		w->changed(w->arg);
+}
+
 void
 bk_trust_replace(struct bk_trust *t, struct bk_trust *fresh)
 {
 	struct bk_trust old = *t;
-	struct bk_trust_watch *w;
 
 	if (fresh->has_key)
 		t->self = fresh->self;
@@ -287,8 +297,21 @@ bk_trust_replace(struct bk_trust *t, struct bk_trust *fresh)
 	t->reloads++;
 	bk_identity_fini(&old.self);
 	bk_trust_close(fresh);
-	LIST_FOREACH(w, &t->watches, next)
-		w->changed(w->arg);
+	call_watches(t);
+}
+
+void
+bk_trust_set_source(struct bk_trust *t, const struct bk_key_source *source)
+{
+	t->source = source;
+	t->source_changes++;
+}
+
+void
+bk_trust_source_changed(struct bk_trust *t)
+{
+	t->source_changes++;
+	call_watches(t);
 }
 
 void
@@ -309,6 +332,12 @@ uint64_t
 bk_trust_generation(const struct bk_trust *t)
 {
 	return (t != NULL ? t->generation : 0);
+}
+
+uint64_t
+bk_trust_epoch(const struct bk_trust *t)
+{
+	return (t != NULL ? t->generation + t->source_changes : 0);
 }
 
 uint64_t
@@ -526,7 +555,22 @@ bk_trust_find(const struct bk_trust *t, const char *address, const uint8_t *key)
 	for (size_t i = 0; i < t->lines.n; i++)
 		if (has_key(&t->lines.all[i], key))
 			return (&t->lines.all[i]);
-	return (NULL);
+	return (
+	    t->source != NULL ? t->source->find(t->source->arg, key) : NULL);
+}
+
+enum bk_absence
+bk_trust_why_absent(const struct bk_trust *t, const uint8_t *key)
+{
+	return (t->source != NULL ? t->source->why_absent(t->source->arg, key) :
+				    BK_KEY_UNKNOWN);
+}
+
+void
+bk_trust_connected(const struct bk_trust *t, const uint8_t *key)
+{
+	if (t->source != NULL)
+		t->source->connected(t->source->arg, key);
 }
 
 const struct bk_peer_line *

@@ -37,6 +37,8 @@ struct bk_peer_line {
 	/* A warning if the line probably does not mean what its author
 	 * intended, or NULL. */
 	const char *mistake;
+	/* For an admitted key, the bk_trust_epoch() since which it has these rights. */
+	uint64_t since;
 };
 
 /* Return whether the "plain" line `later` takes precedence over `earlier`,
@@ -84,6 +86,32 @@ struct bk_trust_watch {
 void bk_trust_watch(struct bk_trust *t, struct bk_trust_watch *w,
     void (*changed)(void *arg), void *arg);
 void bk_trust_unwatch(struct bk_trust_watch *w);
+
+enum bk_absence {
+	BK_KEY_UNKNOWN,
+	BK_KEY_REVOKED,
+	BK_KEY_UNDECIDED, /* The source is out of date, so the peer should retry. */
+};
+/* A second source of clients' keys, which applies to keys that the peers file lacks. */
+struct bk_key_source {
+	const struct bk_peer_line *(*find)(void *arg, const uint8_t *key);
+	enum bk_absence (*why_absent)(void *arg, const uint8_t *key);
+	void (*connected)(void *arg, const uint8_t *key);
+	void *arg;
+};
+/* `source` is NULL, or must stay valid until the next call. */
+void bk_trust_set_source(struct bk_trust *t,
+    const struct bk_key_source *source);
+/* Announce that the source's keys have changed. This calls the watches. */
+void bk_trust_source_changed(struct bk_trust *t);
+/* Like bk_trust_generation(), but a change of the source also counts. */
+uint64_t bk_trust_epoch(const struct bk_trust *t);
+/* Return why bk_trust_find() does not find `key`. */
+enum bk_absence bk_trust_why_absent(const struct bk_trust *t,
+    const uint8_t *key);
+/* Announce that a client has authenticated with `key`. */
+void bk_trust_connected(const struct bk_trust *t, const uint8_t *key);
+
 /* Wipe the key and free t, which may be NULL. */
 void bk_trust_close(struct bk_trust *t);
 
@@ -117,8 +145,8 @@ const struct bk_peer_line *bk_trust_near_miss(const struct bk_trust *t,
 bool bk_trust_expects(const struct bk_trust *t, const char *name,
     const uint8_t key[BK_PUBLIC_KEY]);
 
-/* Return the first line of the peers file that lists `key`, or NULL if there is
- * none. If `key` is NULL, search instead for a "plain" (unencrypted) line that
+/* Return the first line of the peers file that lists `key`, or else the key's entry
+ * in the source, or NULL. If `key` is NULL, search instead for a "plain" (unencrypted) line that
  * matches `address`, with or without its port. The result is valid until the
  * next reload. */
 const struct bk_peer_line *bk_trust_find(const struct bk_trust *t,

@@ -104,12 +104,12 @@ peer_line(struct bk_server_conn *c)
 {
 	const struct bk_trust *trust = c->security.trust;
 
-	if (c->generation != bk_trust_generation(trust)) {
+	if (c->generation != bk_trust_epoch(trust)) {
 		c->line = bk_trust_find_tls(trust, bk_conn_peer_name(c->conn));
 		if (c->line == NULL)
 			c->line = bk_trust_find(trust, c->security.name,
 			    bk_conn_peer_key(c->conn));
-		c->generation = bk_trust_generation(trust);
+		c->generation = bk_trust_epoch(trust);
 	}
 	return (c->line);
 }

@@ -26,7 +26,7 @@ struct bk_server_conn {
 	bool is_local; /* True if the connection uses a Unix socket. */
 	const struct bk_peer_line *line;
 	/* `line` caches the peer's entry in the peers file. `generation` is the
-	 * version of that file (bk_trust_generation()) from which the entry was
+	 * version of that file (bk_trust_epoch()) from which the entry was
 	 * taken, or 0 before the first lookup. The entry is looked up again
 	 * when the version changes. */
 	uint64_t generation;

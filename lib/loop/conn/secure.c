@@ -25,6 +25,8 @@
 #include <unistd.h>
 
 #define FIRST_MAX 4096 /* Frame size limit before authentication. */
+#define REMOVED "the peer was removed from the peers file"
+#define REVOKED "the peer's key is revoked"
 
 /* Functions that decide whether a peer is allowed. */
 
@@ -113,6 +115,24 @@ is_trusted(const struct bk_secure *s)
 	return (bk_trust_expects(s->how->trust, s->how->name, key));
 }
 
+/* Return why a client that has authenticated with a key must be disconnected, or
+ * NULL. If its rights have changed, it reconnects and repeats its requests. */
+static const char *
+why_key_ended(const struct bk_secure *s)
+{
+	const uint8_t *key = bk_channel_peer(s->channel);
+	const struct bk_peer_line *line =
+	    bk_trust_find(s->how->trust, NULL, key);
+
+	if (line != NULL)
+		return (line->since > s->epoch ?
+			"the peer's rights have changed" :
+			NULL);
+	return (bk_trust_why_absent(s->how->trust, key) == BK_KEY_REVOKED ?
+		REVOKED :
+		REMOVED);
+}
+
 const char *
 bk_secure_why_revoked(const struct bk_security *how, const struct bk_secure *s)
 {
@@ -125,9 +145,11 @@ bk_secure_why_revoked(const struct bk_security *how, const struct bk_secure *s)
 	if (s != NULL ? s->tls != NULL && !bk_secure_tls_is_current(s) :
 			bk_secure_tls_is_required(how))
 		return (BK_SECURE_TLS_REVOKED);
+	if (s != NULL && s->tls == NULL && how->accepts)
+		return (why_key_ended(s));
 	if (s != NULL ? is_trusted(s) : may_be_plain(how))
 		return (NULL);
-	return ("the peer was removed from the peers file");
+	return (REMOVED);
 }
 
 /* Warn once if a client connects unencrypted to a server for which the peers
@@ -173,6 +195,26 @@ reject_client(struct bk_secure *s, struct bk_bytes frame)
 	return (false);
 }
 
+/* Refuse a client whose key is not trusted. Returns false. */
+static bool
+reject_key(struct bk_secure *s, struct bk_bytes frame)
+{
+	switch (
+	    bk_trust_why_absent(s->how->trust, bk_channel_peer(s->channel))) {
+	case BK_KEY_UNDECIDED:
+		/* A client retries if the connection closes without a refusal. */
+		return (bk_secure_refuse(s,
+		    "unknown peer key, and the list of admitted keys is not current; the peer will retry"));
+	case BK_KEY_REVOKED:
+		(void)bk_secure_refuse(s, REVOKED);
+		break;
+	case BK_KEY_UNKNOWN:
+		refuse_key(s);
+		break;
+	}
+	return (reject_client(s, frame));
+}
+
 static void
 refuse_plain(struct bk_secure *s)
 {
@@ -213,16 +255,16 @@ on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 	if (bk_channel_handshake(s->channel, message, reply, &len) != BK_OK)
 		return (bk_secure_refuse(s,
 		    "the peer sent an invalid encryption handshake"));
-	if (bk_channel_peer(s->channel) != NULL && !is_trusted(s)) {
-		refuse_key(s);
-		return (reject_client(s, frame));
-	}
+	if (bk_channel_peer(s->channel) != NULL && !is_trusted(s))
+		return (reject_key(s, frame));
 	if (envelope->wrap_response(frame, (struct bk_bytes){reply, len},
 		&s->unsent) == -1)
 		return (bk_secure_refuse(s, "%s", strerror(errno)));
 	if (!bk_channel_can_receive(s->channel))
 		return (true);
 	s->stage = OPEN;
+	s->epoch = bk_trust_epoch(s->how->trust);
+	bk_trust_connected(s->how->trust, bk_channel_peer(s->channel));
 	return (false);
 }
 

@@ -14,6 +14,7 @@ struct bk_secure {
 	struct bk_channel *channel;
 	struct bk_tls_session *tls; /* NULL until START_TLS has succeeded. */
 	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
+	uint64_t epoch; /* bk_trust_epoch() when the client was accepted. */
 	/* Encrypted input that `channel` has not decrypted yet. */
 	struct bk_inq wire;
 	/* Handshake messages or encrypted data that are not yet sent. */

@@ -1,0 +1,204 @@
+/* admission.c - changes the list of admitted keys, and waits for the daemons. */
+#include "bk-ledger/admission/admission.h"
+
+#include "base/array.h"
+#include "base/log/log.h"
+#include "config/opt/common.h"
+#include "meta/bookie/registry.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#define POLL_INTERVAL (20 * BK_MS)
+
+void
+admission_require_name(const char *name)
+{
+	if (!bk_host_name_valid(name))
+		bk_usage(
+		    "invalid name '%s': expected a host name of at most %d letters, digits, dots, hyphens and underscores",
+		    name, BK_HOST_MAX);
+}
+
+/* Add l's revocations to the file. The lock on the peers file keeps another command
+ * from replacing the file meanwhile. An unreadable file is left alone. */
+static void
+record_revocations(const char *path, const struct bk_admitted *l)
+{
+	int lock = open(bk_common.peers_file, O_RDONLY | O_CLOEXEC);
+	struct bk_admitted recorded;
+	size_t before;
+
+	if (lock != -1)
+		(void)flock(lock, LOCK_EX);
+	if (bk_admitted_load(path, &recorded) == BK_OK) {
+		before = recorded.nrevoked;
+		if (bk_admitted_take_revocations(&recorded, l) != BK_OK ||
+		    (recorded.nrevoked > before &&
+			bk_admitted_save(path, &recorded) == -1))
+			bk_log(BK_LOG_WARNING,
+			    "%s: cannot record the revoked keys: %s", path,
+			    strerror(errno));
+	}
+	bk_admitted_fini(&recorded);
+	if (lock != -1)
+		(void)close(lock);
+}
+
+struct update {
+	struct bk_admitted recorded;
+	bk_admitted_edit *edit;
+	void *arg;
+};
+
+static enum bk_status
+revoke_and_edit(void *arg, struct bk_admitted *l)
+{
+	struct update *u = arg;
+	enum bk_status status = bk_admitted_take_revocations(l, &u->recorded);
+
+	return (status == BK_OK ? u->edit(u->arg, l) : status);
+}
+
+enum bk_status
+admission_update(const struct bk_tree *t, bk_admitted_edit *edit, void *arg,
+    struct bk_admitted *l)
+{
+	struct update u = {.edit = edit, .arg = arg};
+	char path[PATH_MAX];
+	bool has_file = bk_revoked_file(bk_common.peers_file, path) &&
+	    bk_admitted_load(path, &u.recorded) == BK_OK;
+	enum bk_status status = bk_admitted_update(t, revoke_and_edit, &u, l);
+
+	if (status == BK_OK && has_file)
+		record_revocations(path, l);
+	bk_admitted_fini(&u.recorded);
+	return (status);
+}
+
+/* The functions below restore a saved list. */
+
+static enum bk_status
+merge(void *arg, struct bk_admitted *l)
+{
+	const struct bk_admitted *saved = arg;
+	enum bk_status status = bk_admitted_take_revocations(l, saved);
+	size_t ncurrent = l->nkeys;
+
+	for (size_t i = 0; status == BK_OK && i < saved->nkeys; i++) {
+		const struct bk_admitted current = {.keys = l->keys,
+		    .nkeys = ncurrent};
+		const struct bk_admitted_key *k = &saved->keys[i];
+
+		if (!bk_admitted_is_revoked(l, k->key) &&
+		    bk_admitted_find(&current, k->key) == NULL &&
+		    bk_admitted_newest(&current, k->name) == NULL &&
+		    bk_admitted_overlap(&current, k->name) == NULL)
+			status = bk_admitted_add(l, k->name, k->key, k->rights);
+	}
+	return (status);
+}
+
+static void
+report_restored(const struct bk_admitted *l, const struct bk_admitted_key *k)
+{
+	const struct bk_admitted_key *stored = bk_admitted_find(l, k->key);
+
+	if (stored != NULL)
+		bk_log(BK_LOG_NOTICE, "admits %s: %s", stored->name,
+		    stored->rights);
+	else
+		bk_log(BK_LOG_NOTICE,
+		    "does not admit the saved key of %s, because %s", k->name,
+		    bk_admitted_is_revoked(l, k->key) ?
+			"it is revoked" :
+			"another key is admitted for its logs");
+}
+
+enum bk_status
+admission_restore(const struct bk_tree *t, struct bk_bytes text)
+{
+	struct bk_admitted saved, l = {0};
+	enum bk_status status = bk_admitted_decode(text, &saved);
+
+	if (status == BK_OK)
+		status = admission_update(t, merge, &saved, &l);
+	for (size_t i = 0; status == BK_OK && i < saved.nkeys; i++)
+		if (bk_admitted_newest(&saved, saved.keys[i].name) ==
+		    &saved.keys[i])
+			report_restored(&l, &saved.keys[i]);
+	bk_admitted_fini(&saved);
+	bk_admitted_fini(&l);
+	return (status);
+}
+
+/* The functions below wait for the daemons' confirmations. */
+
+static enum bk_status
+add_missing(struct bk_buf *missing, const char *daemon)
+{
+	return (bk_buf_printf(missing, "%s%s",
+		    bk_buf_len(missing) > 0 ? ", " : "", daemon) == 0 ?
+		BK_OK :
+		BK_ENOMEM);
+}
+
+static enum bk_status
+check_daemon(const struct bk_tree *t, const char *daemon, int32_t version,
+    struct bk_buf *missing)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+	struct bk_node node;
+
+	bk_tree_path(t, path, BK_ADMITTED_PATH "/%s", daemon);
+	status = bk_tree_get(t, path, &node);
+	if (status == BK_ENONODE ||
+	    (status == BK_OK && bk_digits_parse(node.data) < version))
+		status = add_missing(missing, daemon);
+	bk_node_fini(&node);
+	return (status);
+}
+
+static enum bk_status
+find_missing(const struct bk_tree *t, int32_t version, bool all_bookies,
+    struct bk_buf *missing)
+{
+	struct bk_node daemons, bookies = {0};
+	enum bk_status status = bk_tree_list(t, BK_ADMITTED_PATH, &daemons);
+	char name[BK_PATH_MAX + 1];
+
+	bk_buf_consume(missing, bk_buf_len(missing));
+	for (size_t i = 0; status == BK_OK && i < daemons.nchildren; i++)
+		status = check_daemon(t, daemons.children[i], version, missing);
+	if (status == BK_OK && all_bookies &&
+	    (status = bk_cookie_list(t, &bookies)) == BK_ENONODE)
+		status = BK_OK;
+	for (size_t i = 0; status == BK_OK && i < bookies.nchildren; i++) {
+		(void)snprintf(name, sizeof(name), "bookie %s",
+		    bookies.children[i]);
+		if (!bk_is_among(name, daemons.children, daemons.nchildren))
+			status = add_missing(missing, name);
+	}
+	bk_node_fini(&daemons);
+	bk_node_fini(&bookies);
+	return (status);
+}
+
+enum bk_status
+admission_await(const struct bk_tree *t, int32_t version, bool all_bookies,
+    int64_t ns, struct bk_buf *missing)
+{
+	int64_t deadline = bk_meta_now(t->meta) + ns;
+	enum bk_status status;
+
+	do
+		status = find_missing(t, version, all_bookies, missing);
+	while (status == BK_OK && bk_buf_len(missing) > 0 &&
+	    bk_meta_now(t->meta) < deadline &&
+	    (status = bk_node_pause(t->meta, POLL_INTERVAL)) == BK_OK);
+	return (status);
+}

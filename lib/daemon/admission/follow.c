@@ -1,0 +1,359 @@
+/* follow.c - follows the list of admitted keys, and enforces it. */
+#include "daemon/admission/follow.h"
+
+#include "base/log/log.h"
+#include "meta/admission/admitted.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* If there is a list, the store is asked this often, to notice an outage. */
+#define CHECK_INTERVAL BK_SECOND
+/* The list counts as current for this long after the store's last response. */
+#define CURRENT_FOR (3 * BK_SECOND)
+
+struct bk_admission {
+	struct bk_tree tree;
+	struct bk_trust *trust;
+	struct bk_key_source source;
+	char path[BK_PATH_MAX + 1]; /* The list's node. */
+	char confirmation[BK_PATH_MAX +
+	    1];              /* This daemon's child of that node. */
+	char file[PATH_MAX]; /* The copy on disk, or "". */
+	struct bk_admitted list;
+	struct bk_peer_line *peers; /* The keys in force, sorted by key. */
+	size_t npeers;
+	struct bk_fiber *fiber;
+	struct bk_event wakeup;
+	uint64_t session; /* The session that has created `confirmation`. */
+	uint64_t zxid; /* The last change of the node that is fully handled. */
+	int64_t
+	    checked_at; /* When the list was last known to be current, or 0. */
+	bool is_watching;
+	bool is_unused; /* The store has said that it has no list. */
+	bool is_stale;  /* `list` has revocations that are not fully handled. */
+};
+
+/* The functions below answer the questions of the daemon's connections. */
+
+static int
+by_key(const void *a, const void *b)
+{
+	return (memcmp(((const struct bk_peer_line *)a)->key,
+	    ((const struct bk_peer_line *)b)->key, BK_PUBLIC_KEY));
+}
+
+static const struct bk_peer_line *
+find(void *arg, const uint8_t *key)
+{
+	const struct bk_admission *a = arg;
+	struct bk_peer_line wanted = {0};
+
+	memcpy(wanted.key, key, BK_PUBLIC_KEY);
+	return (a->npeers > 0 ?
+		bsearch(&wanted, a->peers, a->npeers, sizeof(wanted), by_key) :
+		NULL);
+}
+
+static enum bk_absence
+why_absent(void *arg, const uint8_t *key)
+{
+	const struct bk_admission *a = arg;
+	bool is_current = a->checked_at != 0 &&
+	    bk_meta_now(a->tree.meta) - a->checked_at < CURRENT_FOR;
+
+	if (bk_admitted_is_revoked(&a->list, key))
+		return (BK_KEY_REVOKED);
+	return (is_current || a->is_unused ? BK_KEY_UNKNOWN : BK_KEY_UNDECIDED);
+}
+
+/* The first connection with a machine's new key revokes its older keys. */
+static void
+on_connected(void *arg, const uint8_t *key)
+{
+	struct bk_admission *a = arg;
+	const struct bk_peer_line *peer = find(a, key);
+	size_t before = a->list.nrevoked;
+
+	if (peer != NULL)
+		(void)bk_admitted_revoke(&a->list, peer->name, key);
+	if (a->list.nrevoked > before) {
+		a->is_stale = true;
+		bk_event_signal(&a->wakeup);
+	}
+}
+
+/* The functions below put a list into force. */
+
+static void
+free_peers(struct bk_peer_line *peers, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		free(peers[i].name);
+		bk_rights_fini(&peers[i].rights);
+	}
+	free(peers);
+}
+
+/* Returns BK_EINVAL for rights that this release does not understand. */
+static enum bk_status
+make_peer(struct bk_admission *a, const struct bk_admitted_key *k,
+    struct bk_peer_line *peer)
+{
+	const struct bk_peer_line *old = find(a, k->key);
+	char text[BK_ADMITTED_RIGHTS_MAX + 1];
+	const char *ignored;
+
+	*peer = (struct bk_peer_line){.kind = BK_PEER_KEY};
+	memcpy(peer->key, k->key, BK_PUBLIC_KEY);
+	if (snprintf(text, sizeof(text), "%s", k->rights) >= (int)sizeof(text))
+		return (BK_EINVAL);
+	if (bk_rights_parse_for(&peer->rights, k->name, text, &ignored) == -1)
+		return (errno == EINVAL ? BK_EINVAL : BK_ENOMEM);
+	/* Without `own`, the rights could be empty, which would mean all rights. */
+	if (peer->rights.host == NULL ||
+	    (peer->name = strdup(k->name)) == NULL) {
+		bool lacks_own = peer->rights.host == NULL;
+
+		bk_rights_fini(&peer->rights);
+		return (lacks_own ? BK_EINVAL : BK_ENOMEM);
+	}
+	peer->since =
+	    old != NULL && bk_rights_equal(&old->rights, &peer->rights) ?
+	    old->since :
+	    bk_trust_epoch(a->trust) + 1;
+	return (BK_OK);
+}
+
+static enum bk_status
+enforce(struct bk_admission *a)
+{
+	struct bk_peer_line *peers = calloc(a->list.nkeys + 1, sizeof(*peers));
+	enum bk_status status = peers != NULL ? BK_OK : BK_ENOMEM;
+	size_t n = 0;
+
+	for (size_t i = 0; status != BK_ENOMEM && i < a->list.nkeys; i++)
+		if ((status = make_peer(a, &a->list.keys[i], &peers[n])) ==
+		    BK_OK)
+			n++;
+		else if (status == BK_EINVAL)
+			bk_log(BK_LOG_WARNING,
+			    "machine %s is refused, because this release does not know its rights '%s'",
+			    a->list.keys[i].name, a->list.keys[i].rights);
+	if (status == BK_ENOMEM) {
+		free_peers(peers, n);
+		return (status);
+	}
+	qsort(peers, n, sizeof(*peers), by_key);
+	free_peers(a->peers, a->npeers);
+	a->peers = peers;
+	a->npeers = n;
+	bk_trust_source_changed(a->trust);
+	if (*a->file != '\0' && bk_admitted_save(a->file, &a->list) == -1)
+		bk_log(BK_LOG_WARNING, "%s: cannot save the admitted keys: %s",
+		    a->file, strerror(errno));
+	return (BK_OK);
+}
+
+/* The functions below follow the metadata store. */
+
+static void
+on_watch(void *arg, enum bk_watch_event event, const char *path)
+{
+	struct bk_admission *a = arg;
+
+	(void)event;
+	(void)path;
+	a->is_watching = false;
+	bk_event_signal(&a->wakeup);
+}
+
+/* Create the empty confirmation. This precedes the reading of the list, so a command
+ * either sees the daemon and waits for it, or has stored its change in time. */
+static enum bk_status
+announce(struct bk_admission *a)
+{
+	enum bk_status status =
+	    bk_node_remove(a->tree.meta, a->confirmation, BK_ANY_VERSION);
+
+	if (status == BK_OK || status == BK_ENONODE)
+		status = bk_node_create(a->tree.meta, a->confirmation,
+		    (struct bk_bytes){0}, BK_NODE_EPHEMERAL, NULL);
+	a->session = status == BK_OK ? bk_meta_session(a->tree.meta) : 0;
+	return (status);
+}
+
+static enum bk_status
+confirm(struct bk_admission *a)
+{
+	enum bk_status status;
+	char text[16];
+
+	(void)snprintf(text, sizeof(text), "%" PRId32, a->list.version);
+	status = bk_node_set(a->tree.meta, a->confirmation, bk_text_bytes(text),
+	    BK_ANY_VERSION, NULL);
+	if (status == BK_ENONODE)
+		a->session = 0;
+	return (status);
+}
+
+static enum bk_status
+add_revocations(void *arg, struct bk_admitted *stored)
+{
+	return (bk_admitted_take_revocations(stored,
+	    &((struct bk_admission *)arg)->list));
+}
+
+/* Enforce the stored list together with the known revocations, and store those that
+ * it lacks. */
+static enum bk_status
+adopt(struct bk_admission *a)
+{
+	struct bk_admitted fresh;
+	enum bk_status status = bk_admitted_read(&a->tree, &fresh);
+	size_t stored = fresh.nrevoked;
+
+	if ((status != BK_OK && status != BK_ENONODE) ||
+	    (status = add_revocations(a, &fresh)) != BK_OK) {
+		bk_admitted_fini(&fresh);
+		return (status);
+	}
+	bk_admitted_fini(&a->list);
+	a->list = fresh;
+	a->is_stale = false;
+	if ((status = enforce(a)) != BK_OK)
+		return (status);
+	a->checked_at = bk_meta_now(a->tree.meta);
+	if (a->list.nrevoked > stored) {
+		status =
+		    bk_admitted_update(&a->tree, add_revocations, a, &fresh);
+		bk_admitted_fini(&fresh);
+	}
+	return (status);
+}
+
+static enum bk_status
+check(struct bk_admission *a)
+{
+	struct bk_watch watch = {a->is_watching ? NULL : on_watch, a};
+	enum bk_status status, announced = BK_OK;
+	struct bk_node_stat stat;
+	bool exists;
+
+	a->is_watching = true;
+	status = bk_node_exists(a->tree.meta, a->path, watch, &stat);
+	if (!(exists = status == BK_OK) && status != BK_ENONODE) {
+		a->is_watching &= watch.fn == NULL;
+		return (status);
+	}
+	a->is_unused = !exists && a->list.nkeys + a->list.nrevoked == 0;
+	if (a->is_unused)
+		return (BK_OK);
+	if (exists && a->session != bk_meta_session(a->tree.meta)) {
+		announced = announce(a);
+	} else if (exists && stat.modified_zxid == a->zxid && !a->is_stale) {
+		a->checked_at = bk_meta_now(a->tree.meta);
+		return (BK_OK);
+	}
+	/* A store that refuses writes must not keep the list from being enforced. */
+	a->zxid = 0;
+	if ((status = adopt(a)) == BK_OK && exists &&
+	    (status = announced) == BK_OK && (status = confirm(a)) == BK_OK)
+		a->zxid = stat.modified_zxid;
+	return (status);
+}
+
+static void
+follow(void *arg)
+{
+	struct bk_admission *a = arg;
+	struct bk_env *env = a->tree.meta->env;
+	int64_t outer = bk_fiber_limit(env, CURRENT_FOR);
+	enum bk_status status = check(a), reported = BK_OK;
+
+	bk_fiber_unlimit(outer);
+	/* The copy on disk may lack revocations, so it applies only in an outage. */
+	if (status != BK_ECANCELED && a->checked_at == 0 && a->list.nkeys > 0)
+		(void)enforce(a);
+	while (status != BK_ECANCELED) {
+		bool is_outage =
+		    bk_response_lost(status) || status == BK_ETIMEOUT;
+
+		if (status != BK_OK && !is_outage && status != reported)
+			bk_log(BK_LOG_WARNING,
+			    "cannot follow the list of admitted keys: %s",
+			    bk_status_text(status));
+		reported = status;
+		status = bk_event_wait(env, &a->wakeup,
+		    status == BK_OK && a->is_unused ? BK_FOREVER :
+						      CHECK_INTERVAL);
+		if (status != BK_ECANCELED)
+			status = check(a);
+	}
+}
+
+static void
+load_files(struct bk_admission *a, const char *dir)
+{
+	struct bk_admitted recorded;
+	char path[PATH_MAX];
+
+	if (dir != NULL) {
+		(void)snprintf(a->file, sizeof(a->file), "%s/admitted", dir);
+		(void)bk_admitted_load(a->file, &a->list);
+	}
+	if (bk_revoked_file(bk_trust_file(a->trust), path) &&
+	    bk_admitted_load(path, &recorded) == BK_OK) {
+		(void)bk_admitted_take_revocations(&a->list, &recorded);
+		bk_admitted_fini(&recorded);
+	}
+}
+
+struct bk_admission *
+bk_admission_follow(struct bk_meta *meta, const char *root,
+    struct bk_trust *trust, const char *kind, const char *id, const char *dir)
+{
+	bool is_exposed =
+	    strcmp(meta->kind, "zookeeper") == 0 && strcmp(kind, "gate") != 0;
+	struct bk_admission *a;
+
+	if (trust == NULL || bk_trust_file(trust) == NULL || is_exposed)
+		return (NULL);
+	if ((a = calloc(1, sizeof(*a))) == NULL ||
+	    bk_fiber_start(meta->env, &a->fiber, follow, a) != BK_OK) {
+		bk_log(BK_LOG_ERROR,
+		    "cannot follow the list of admitted keys: %s",
+		    bk_status_text(BK_ENOMEM));
+		free(a);
+		return (NULL);
+	}
+	a->tree.meta = meta;
+	(void)snprintf(a->tree.root, sizeof(a->tree.root), "%s", root);
+	bk_tree_path(&a->tree, a->path, BK_ADMITTED_PATH);
+	bk_tree_path(&a->tree, a->confirmation, BK_ADMITTED_PATH "/%s %s", kind,
+	    id);
+	/* The id may be the path of a socket. */
+	for (char *p = a->confirmation + strlen(a->path) + 1;
+	     (p = strchr(p, '/')) != NULL;)
+		*p = '_';
+	a->trust = trust;
+	load_files(a, dir);
+	a->source = (struct bk_key_source){find, why_absent, on_connected, a};
+	bk_trust_set_source(trust, &a->source);
+	return (a);
+}
+
+void
+bk_admission_stop(struct bk_admission *a)
+{
+	if (a == NULL)
+		return;
+	bk_fiber_cancel(&a->fiber);
+	bk_meta_unwatch(a->tree.meta, on_watch, a);
+	bk_trust_set_source(a->trust, NULL);
+	free_peers(a->peers, a->npeers);
+	bk_admitted_fini(&a->list);
+	free(a);
+}

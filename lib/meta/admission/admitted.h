@@ -1,0 +1,87 @@
+/*
+ * admitted.h - the list of admitted keys and revocations.
+ *
+ * The list is one node, so that one compare-and-set checks and changes it.
+ * bk-disk(5) describes its text, which the copies in files share. Revocations are
+ * only ever added, so copies of any age can be merged. A key is never both admitted
+ * and revoked.
+ */
+#ifndef BK_ADMITTED_H
+#define BK_ADMITTED_H
+
+#include "crypto/identity.h"
+#include "crypto/rights.h"
+#include "meta/ledger/tree.h"
+
+#include <limits.h>
+
+/* The list's node, after the cluster's root. Each daemon that follows the list has
+ * an ephemeral child "KIND ID", which holds the version that it enforces. */
+#define BK_ADMITTED_PATH "-bk/admitted"
+#define BK_ADMITTED_RIGHTS_MAX 4000 /* The maximum length of a key's rights. */
+
+struct bk_admitted_key {
+	uint8_t key[BK_PUBLIC_KEY]; /* This member must be first. */
+	char name[BK_HOST_MAX + 1];
+	char *rights; /* As in a peers file. NULL in a revocation. */
+};
+
+/* A zeroed list is empty. */
+struct bk_admitted {
+	struct bk_admitted_key *keys;    /* In the order of admission. */
+	struct bk_admitted_key *revoked; /* Sorted by key. */
+	size_t nkeys, nrevoked;
+	int32_t version; /* The version of the node from which it was read. */
+};
+
+/* Free the list's contents, and leave it empty. */
+void bk_admitted_fini(struct bk_admitted *l);
+/* Append the list's text to `out`. Returns BK_OK or BK_ENOMEM. */
+enum bk_status bk_admitted_encode(const struct bk_admitted *l,
+    struct bk_buf *out);
+/* Returns BK_OK, or BK_EBADMETA, BK_ENEWER or BK_ENOMEM with an empty list. */
+enum bk_status bk_admitted_decode(struct bk_bytes text, struct bk_admitted *l);
+
+/* These lookups return NULL if nothing matches. */
+const struct bk_admitted_key *bk_admitted_find(const struct bk_admitted *l,
+    const uint8_t key[BK_PUBLIC_KEY]);
+/* Return the newest key of the machine `name`. */
+const struct bk_admitted_key *bk_admitted_newest(const struct bk_admitted *l,
+    const char *name);
+/* Return the name of another machine whose own logs overlap those of `name`. */
+const char *bk_admitted_overlap(const struct bk_admitted *l, const char *name);
+bool bk_admitted_is_revoked(const struct bk_admitted *l,
+    const uint8_t key[BK_PUBLIC_KEY]);
+
+/* The functions that change a list return BK_OK or BK_ENOMEM. */
+
+/* Append a key that is neither admitted nor revoked. */
+enum bk_status bk_admitted_add(struct bk_admitted *l, const char *name,
+    const uint8_t key[BK_PUBLIC_KEY], const char *rights);
+/* Revoke the keys of `name` that are older than `before`, or all if it is NULL. */
+enum bk_status bk_admitted_revoke(struct bk_admitted *l, const char *name,
+    const uint8_t *before);
+/* Apply the revocations of `from` to l. */
+enum bk_status bk_admitted_take_revocations(struct bk_admitted *l,
+    const struct bk_admitted *from);
+
+/* The functions below are in admitted_store.c. */
+
+/* Read the list, blocking. A missing node gives BK_ENONODE and an empty list. */
+enum bk_status bk_admitted_read(const struct bk_tree *t, struct bk_admitted *l);
+/* Read the list, let `edit` change it, and store it if it differs. After a conflict
+ * or a lost response, all of that is repeated, so `edit` must be idempotent. An error
+ * of `edit` is returned. The caller frees *l, the stored list, in any case. */
+typedef enum bk_status bk_admitted_edit(void *arg, struct bk_admitted *l);
+enum bk_status bk_admitted_update(const struct bk_tree *t,
+    bk_admitted_edit *edit, void *arg, struct bk_admitted *l);
+
+/* Read a copy of the list, and log any failure. A missing file is an empty list. */
+enum bk_status bk_admitted_load(const char *path, struct bk_admitted *l);
+/* Replace the file atomically and durably. Returns 0, or -1 with errno. */
+int bk_admitted_save(const char *path, const struct bk_admitted *l);
+/* Build the path of the file of revocations, which lies beside the peers file.
+ * Returns false if `peers_file` is NULL or too long. */
+bool bk_revoked_file(const char *peers_file, char path[PATH_MAX]);
+
+#endif

@@ -1,0 +1,140 @@
+/* admitted_store.c - keeps the list of admitted keys in the metadata and in files. */
+#include "meta/admission/admitted.h"
+
+#include "base/file/dir.h"
+#include "base/log/log.h"
+#include "base/text/text.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_MAX_BYTES (16 * BK_NODE_MAX)
+
+enum bk_status
+bk_admitted_read(const struct bk_tree *t, struct bk_admitted *l)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+	struct bk_node node;
+
+	*l = (struct bk_admitted){0};
+	bk_tree_path(t, path, BK_ADMITTED_PATH);
+	if ((status = bk_tree_get(t, path, &node)) == BK_OK)
+		status = bk_admitted_decode(node.data, l);
+	l->version = node.stat.version;
+	bk_node_fini(&node);
+	return (status);
+}
+
+static enum bk_status
+try_update(const struct bk_tree *t, bk_admitted_edit *edit, void *arg,
+    struct bk_admitted *l)
+{
+	enum bk_status status = bk_admitted_read(t, l);
+	struct bk_buf old = {0}, new = {0};
+	bool exists = status != BK_ENONODE;
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(t, path, BK_ADMITTED_PATH);
+	if ((status == BK_OK || !exists) &&
+	    (status = bk_admitted_encode(l, &old)) == BK_OK &&
+	    (status = edit(arg, l)) == BK_OK &&
+	    (status = bk_admitted_encode(l, &new)) == BK_OK &&
+	    !bk_bytes_equal(bk_buf_content(&old), bk_buf_content(&new)))
+		status = exists ?
+		    bk_node_set(t->meta, path, bk_buf_content(&new),
+			l->version++, NULL) :
+		    bk_node_create_path(t->meta, path, bk_buf_content(&new),
+			BK_NODE_PERSISTENT, NULL);
+	bk_buf_fini(&old);
+	bk_buf_fini(&new);
+	return (status);
+}
+
+enum bk_status
+bk_admitted_update(const struct bk_tree *t, bk_admitted_edit *edit, void *arg,
+    struct bk_admitted *l)
+{
+	struct bk_retry retry = {0};
+	enum bk_status status;
+
+	*l = (struct bk_admitted){0};
+	do {
+		bk_admitted_fini(l);
+		status = try_update(t, edit, arg, l);
+	} while (status == BK_EVERSION || status == BK_EEXIST ||
+	    bk_tree_retry(t, &retry, &status));
+	return (status);
+}
+
+enum bk_status
+bk_admitted_load(const char *path, struct bk_admitted *l)
+{
+	enum bk_status status = BK_ESYS;
+	struct bk_buf file;
+
+	*l = (struct bk_admitted){0};
+	if (bk_text_load(open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY),
+		FILE_MAX_BYTES, &file) == 0) {
+		status = bk_admitted_decode(bk_buf_content(&file), l);
+		bk_text_unload(&file);
+	} else if (errno == ENOENT) {
+		return (BK_OK);
+	}
+	if (status != BK_OK)
+		bk_log(BK_LOG_WARNING, "%s: cannot read the revoked keys: %s",
+		    path,
+		    status == BK_ESYS ? strerror(errno) :
+					bk_status_brief(status));
+	return (status);
+}
+
+/* The file holds no secret, and daemons of other users must be able to read it. */
+static bool
+write_file(const char *path, struct bk_bytes text)
+{
+	FILE *f = fopen(path, "we");
+	bool written;
+
+	if (f == NULL)
+		return (false);
+	written = fchmod(fileno(f), 0644) == 0 &&
+	    fwrite(text.data, text.len, 1, f) == 1 && fflush(f) == 0 &&
+	    fsync(fileno(f)) == 0;
+	return (fclose(f) == 0 && written);
+}
+
+int
+bk_admitted_save(const char *path, const struct bk_admitted *l)
+{
+	char temporary[PATH_MAX + sizeof(".new")];
+	struct bk_buf text = {0};
+	bool saved;
+	int error;
+
+	(void)snprintf(temporary, sizeof(temporary), "%s.new", path);
+	saved = bk_admitted_encode(l, &text) == BK_OK &&
+	    write_file(temporary, bk_buf_content(&text)) &&
+	    rename(temporary, path) == 0 && bk_dir_sync_parent(path) == 0;
+	error = errno;
+	if (!saved)
+		(void)unlink(temporary);
+	bk_buf_fini(&text);
+	errno = error;
+	return (saved ? 0 : -1);
+}
+
+bool
+bk_revoked_file(const char *peers_file, char path[PATH_MAX])
+{
+	const char *slash =
+	    peers_file != NULL ? strrchr(peers_file, '/') : NULL;
+
+	return (peers_file != NULL &&
+	    snprintf(path, PATH_MAX, "%.*srevoked",
+		slash != NULL ? (int)(slash - peers_file + 1) : 0,
+		peers_file) < PATH_MAX);
+}
