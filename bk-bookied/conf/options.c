@@ -256,5 +256,6 @@ struct bk_guards
 options_guards(const struct options *o)
 {
 	return ((struct bk_guards){.daemon = BK_GUARDS_BOOKIE,
-	    .advertise = o->advertise});
+	    .advertise = o->advertise,
+	    .lacks_address = o->run.listen.n == 0 && o->advertise == NULL});
 }

@@ -247,7 +247,8 @@ on_passed_connection(void *arg, int fd)
 {
 	struct bookie *b = arg;
 
-	if (bk_conn_set_adopt(server_connections(b->server), fd) == -1)
+	if (bk_conn_set_adopt(server_connections(b->server), fd) == -1 &&
+	    errno != EPERM)
 		bk_log(BK_LOG_WARNING,
 		    "cannot accept a connection passed by inetd: %s",
 		    strerror(errno));

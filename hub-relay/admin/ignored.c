@@ -5,11 +5,11 @@
 
 #include <string.h>
 
-static const char *const server_options[] = {"ack-quorum", "advertise",
-    "daemon", "ensemble", "idle-exit", "ledger-size", "listen",
-    "max-connections", "memory", "metrics", "peer", "peer-address", "peer-keep",
-    "peer-keep-size", "pidfile", "ports-file", "ready-fd", "restored",
-    "session-timeout", "shards", "user", "write-quorum", NULL};
+static const char *const server_options[] = {"ack-quorum", "daemon", "ensemble",
+    "idle-exit", "ledger-size", "max-connections", "memory", "metrics", "peer",
+    "peer-address", "peer-keep", "peer-keep-size", "pidfile", "ports-file",
+    "ready-fd", "restored", "session-timeout", "shards", "user", "write-quorum",
+    NULL};
 
 static void
 warn(const char *name, const char *when)
@@ -44,8 +44,14 @@ ignored_warn(const struct options *o, bool forwards)
 		when = o->delete ? "with --delete" : "in inetd's nowait mode";
 	}
 	if (is_client || o->keygen != NULL || o->list != NULL || o->wipe ||
-	    o->unlink != NULL)
+	    o->unlink != NULL) {
 		bk_opt_warn_ignored(server_options, when);
+		/* An address lets the forwarder admit other machines. */
+		if (!forwards) {
+			warn("advertise", when);
+			warn("listen", when);
+		}
+	}
 	if (o->keygen != NULL || o->list != NULL || (is_client && !o->delete))
 		warn("region", when);
 	if (is_client && o->list == NULL && !o->delete)

@@ -5,6 +5,7 @@
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/hubs.h"
+#include "daemon/conn/exposure.h"
 #include "daemon/conn/peer.h"
 #include "loop/core/addr.h"
 #include "loop/listen/listen.h"
@@ -133,14 +134,12 @@ dial_any(const struct bk_hubs *hubs)
 /* The hub sees this program's address instead of the client's. Warn if the
  * peers file gives that address more rights. */
 static void
-check_address(int hub)
+check_address(int hub, const struct bk_trust *trust)
 {
 	const struct bk_peer_line *seen, *meant;
 	char client[BK_PEER_NAME], own[BK_PEER_NAME];
-	struct bk_trust *trust;
 
 	if (bk_addr_is_unix(STDIN_FILENO) || bk_addr_is_unix(hub) ||
-	    bk_trust_config_open(&trust) == -1 ||
 	    bk_listen_name(hub, own, sizeof(own)) == -1 ||
 	    (seen = bk_trust_find(trust, own, NULL)) == NULL)
 		return;
@@ -162,10 +161,17 @@ proxy_run(const struct options *o)
 	    .auth_file = bk_common.auth_file};
 	const struct bk_hub_events events = {0};
 	struct bk_hubs *hubs;
-	enum bk_status status = bk_hubs_open(&config, &events, NULL, &hubs);
+	struct bk_trust *trust;
+	enum bk_status status;
 	int fd;
 
-	if (status != BK_OK)
+	if (bk_trust_config_open(&trust) == -1)
+		return (EX_CONFIG);
+	/* The hub takes the forwarder for a client on its own machine. */
+	if (options_guards(o).lacks_address &&
+	    !bk_exposure_admits(STDIN_FILENO, trust))
+		return (EX_NOPERM);
+	if ((status = bk_hubs_open(&config, &events, NULL, &hubs)) != BK_OK)
 		return (bk_status_exit(status));
 	fd = dial_any(hubs);
 	bk_hubs_close(hubs);
@@ -174,7 +180,7 @@ proxy_run(const struct options *o)
 		    "cannot forward the connection: no hub is reachable");
 		return (EX_UNAVAILABLE);
 	}
-	check_address(fd);
+	check_address(fd, trust);
 	copy_until_closed(fd);
 	(void)close(fd);
 	return (EX_OK);

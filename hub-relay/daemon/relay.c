@@ -12,6 +12,7 @@
 #include "config/opt/common.h"
 #include "connect/hub_alarm.h"
 #include "connect/protection.h"
+#include "daemon/conn/exposure.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/process.h"
 #include "daemon/process/watchdog.h"
@@ -324,6 +325,16 @@ apply_options(struct relay *r, const struct options *fresh)
 	bk_log(BK_LOG_INFO, "configuration reloaded");
 }
 
+/* A reload can add regions, but cannot change the hub's addresses. */
+static int
+check_exposure(const struct relay *r, const struct options *fresh)
+{
+	if (fresh->peers.n == 0 || r->hub.trust == NULL ||
+	    !options_guards(r->options).lacks_address)
+		return (0);
+	return (bk_exposure_check(r->hub.trust, true));
+}
+
 /* Reload the configuration, and keep all of the old one if any part of the new
  * one is invalid. */
 static void
@@ -336,7 +347,8 @@ reload(struct relay *r)
 		bk_notify("RELOADING=1");
 	if (options_reload(&fresh, &common) == 0 &&
 	    relay_check_peers(&fresh, r->hub.region.name) == 0 &&
-	    bk_trust_config_reload(&common) == 0) {
+	    bk_trust_config_reload(&common) == 0 &&
+	    check_exposure(r, &fresh) == 0) {
 		(void)bk_daemon_check_guards(&r->sockets,
 		    options_guards(r->options));
 		apply_options(r, &fresh);
@@ -450,11 +462,11 @@ relay_run(struct options *o, const struct bk_inherited *in)
 int
 relay_test(const struct options *o)
 {
-	int status = bk_daemon_test(&o->run, options_guards(o));
+	int status = relay_check(o);
 
 	if (status == 0)
 		status = bk_advertise_test(o->advertise);
 	if (status == 0)
-		status = relay_check(o);
+		status = bk_daemon_test(&o->run, options_guards(o));
 	return (status == 0 ? bk_protection_test(bk_common.cluster) : status);
 }

@@ -458,6 +458,8 @@ serve(struct relay *r)
 	r->server = server_new(hub, relay_connections(r->options));
 	if (hub->names == NULL || hub->cache == NULL || r->server == NULL)
 		return (fail("cannot start the hub"));
+	server_conns(r->server)->lacks_address =
+	    options_guards(r->options).lacks_address;
 	hub->ownership = ownership_new(hub, &r->self, &relay_own_events, r);
 	if (hub->ownership == NULL || (hub->links = links_new(hub)) == NULL ||
 	    bk_conn_set_listen(server_conns(r->server), &r->sockets) == -1)

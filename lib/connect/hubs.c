@@ -449,6 +449,7 @@ open_hub(struct hubs *h, int64_t timeout)
 	    .window_messages = h->config.window_messages,
 	    .window_bytes = h->config.window_bytes,
 	    .compression = bk_hubs_compression(),
+	    .plaintext = bk_trust_config_plaintext(),
 	};
 
 	(void)gethostname(host, sizeof(host));

@@ -5,6 +5,7 @@
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
+#include "daemon/conn/exposure.h"
 #include "daemon/conn/inetd.h"
 #include "daemon/process/detach.h"
 #include "daemon/process/logging.h"
@@ -129,7 +130,7 @@ bk_daemon_test(const struct bk_daemon_options *o, struct bk_guards g)
 	if (bk_trust_config_open(&trust) == -1 ||
 	    bk_guards_check(&g, trust, BK_LOG_ERROR) == -1)
 		return (EX_CONFIG);
-	return (0);
+	return (g.lacks_address ? bk_exposure_check(trust, g.has_regions) : 0);
 }
 
 int
@@ -144,7 +145,7 @@ bk_daemon_check_guards(const struct bk_sockets *s, struct bk_guards g)
 	/* An expired certificate is not fatal, because peers that do not use
 	 * TLS can still be served. */
 	(void)bk_guards_check(&g, trust, BK_LOG_WARNING);
-	return (0);
+	return (g.lacks_address ? bk_exposure_check(trust, g.has_regions) : 0);
 }
 
 int

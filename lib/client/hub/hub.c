@@ -63,6 +63,7 @@ bk_hub_new(struct bk_loop *loop, const struct bk_hub_config *config,
 	}
 	h->loop = loop;
 	h->trust = config->trust;
+	h->plaintext = config->plaintext;
 	h->codec.loop = loop;
 	h->codec.setting = config->compression;
 	h->events = *events;

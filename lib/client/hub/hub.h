@@ -16,6 +16,7 @@
 #ifndef BK_HUB_CLIENT_H
 #define BK_HUB_CLIENT_H
 
+#include "client/hub/hub_plaintext.h"
 #include "loop/core/loop.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
@@ -38,6 +39,7 @@ struct bk_hub_config {
 	/* The keys of the trusted hubs, looked up by "HOST:PORT". If NULL, all
 	 * connections are unencrypted. */
 	struct bk_trust *trust;
+	enum bk_hub_plaintext plaintext;
 	/* Nanoseconds without progress until requests fail. 0 selects 60 s, and
 	 * only then do a hub's slow transfers to its bookies count as progress. */
 	int64_t timeout;

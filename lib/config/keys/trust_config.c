@@ -6,6 +6,7 @@
 
 #include "base/file/file_stamp.h"
 #include "base/log/log.h"
+#include "config/opt/config_table.h"
 #include "config/opt/profile.h"
 
 #include <errno.h>
@@ -53,10 +54,13 @@ bk_trust_config_load(const struct bk_common *settings, enum bk_severity level)
 		bk_trust_close(t);
 		return (NULL);
 	}
-	if (settings->key_file != NULL && settings->peers_file == NULL)
-		bk_log(BK_LOG_WARNING,
-		    "--key-file has no effect without --peers-file; no "
-		    "connection is encrypted or authenticated with this key");
+	if (settings->key_file != NULL && settings->peers_file == NULL) {
+		bk_log(level,
+		    "--key-file needs --peers-file, without which no connection "
+		    "is encrypted or authenticated; set both, or neither");
+		bk_trust_close(t);
+		return (NULL);
+	}
 	return (t);
 }
 
@@ -104,6 +108,23 @@ bk_trust_config_reload(const struct bk_common *settings)
 		p->trust = fresh;
 	bk_trust_set_refresh(p->trust, refresh);
 	return (0);
+}
+
+enum bk_hub_plaintext
+bk_trust_config_plaintext(void)
+{
+	static const char *const names[] = {"tls-ca", "tls-cert", "tls-key"};
+	const struct bk_tls_config *tls = &bk_profile()->common->tls;
+	const char *values[] = {tls->ca, tls->cert, tls->key};
+	enum bk_hub_plaintext policy = BK_HUB_PLAINTEXT_ALLOW;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		if (bk_config_is_shared(names[i], values[i]))
+			policy = BK_HUB_PLAINTEXT_WARN;
+		else if (values[i] != NULL)
+			return (BK_HUB_PLAINTEXT_REFUSE);
+	}
+	return (policy);
 }
 
 struct bk_tls_expiry

@@ -6,6 +6,7 @@
 #define BK_TRUST_CONFIG_H
 
 #include "base/log/log.h"
+#include "client/hub/hub_plaintext.h"
 #include "crypto/trust.h"
 
 struct bk_common;
@@ -23,6 +24,10 @@ struct bk_trust *bk_trust_config_load(const struct bk_common *settings,
  * and copy them to bk_common. Returns 0, or -1 after logging an error. After an
  * error, the previous settings and contents stay in effect. */
 int bk_trust_config_reload(const struct bk_common *settings);
+/* Return how to treat an unencrypted TCP connection to a hub, since hubs have no TLS.
+ * It is refused if this program alone has a TLS option, and causes a warning if all
+ * programs share one, because that may be meant only for the bookies. */
+enum bk_hub_plaintext bk_trust_config_plaintext(void);
 /* Return bk_tls_expiry() for the TLS files that are loaded, if any. */
 struct bk_tls_expiry bk_trust_config_expiry(void);
 

@@ -43,6 +43,9 @@ bool bk_config_applies(const struct bk_config_entry *e, const char *who);
  * end. Only a list has several values. */
 const struct bk_config_entry *bk_config_next(const char *who, const char *name,
     const struct bk_config_entry *after);
+/* Return whether a line for all programs sets `name` to `value`, or to anything if
+ * `value` is NULL. */
+bool bk_config_is_shared(const char *name, const char *value);
 /* Return whether the files give bk-bookied a directory. */
 bool bk_config_has_bookie(void);
 /* Return the entry that sets this program's cluster to `cluster`, or NULL. */

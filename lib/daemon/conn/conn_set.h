@@ -38,6 +38,8 @@ struct bk_conn_set {
 	void *arg;
 	/* Connection limit; further clients wait in the listen backlog. */
 	size_t max;
+	/* Admit other machines only as exposure.h allows. This may be set later. */
+	bool lacks_address;
 
 	/* Statistics, which the daemon may read. */
 	size_t n;          /* Open connections. */

@@ -11,6 +11,9 @@
  * own user and root, unless it is in a shared directory (base/file/shared_dir.h).
  * Other sockets admit every peer. */
 bool bk_peer_is_allowed(int fd);
+/* Return whether the peer uses a Unix socket or an address of this machine. */
+bool bk_peer_is_on_this_machine(int fd);
+bool bk_peer_address_is_loopback(const struct sockaddr *address);
 /* Enable TCP keepalive, which detects a dead peer after about 2 minutes. */
 void bk_peer_keep_alive(int fd);
 /* Shorten the TCP keepalive intervals, so that an unreachable peer is detected

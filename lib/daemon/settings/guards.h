@@ -15,6 +15,9 @@
 struct bk_guards {
 	enum { BK_GUARDS_ANY, BK_GUARDS_BOOKIE, BK_GUARDS_HUB } daemon;
 	const char *advertise; /* The value of --advertise, or NULL. */
+	/* True if it has neither a "listen" nor an "advertise" value. */
+	bool lacks_address;
+	bool has_regions; /* True for a hub with --peer. */
 	/* The addresses on which the daemon listens, if they are known. */
 	const char *const *listen;
 	size_t nlisten;

@@ -55,7 +55,8 @@ feed_services() {
 	local host
 	PACKAGES=zookeeperd machines create bk1 bk2 bk3
 	for host in bk1 bk2 bk3; do
-		ssh $host 'printf "%s\n" "cluster zk://bk1/ledgers" "shards 8" >>/etc/bk/config'
+		ssh $host 'printf "%s\n" "cluster zk://bk1/ledgers" "shards 8" \
+		    "bk-bookied.listen 3181" "hub-relay.listen 4080" >>/etc/bk/config'
 		[ $host = bk1 ] || ssh $host systemctl disable --now zookeeper
 	done
 	wait_until 300 ssh bk1 bk-ledger cluster init

@@ -167,8 +167,6 @@ start_at() {
 
 @test "-t warns about incomplete and ignored settings" {
 	make_cert ca host
-	warns '--key-file has no effect' bk-bookied --key-file server.key
-	warns '--key-file has no effect' hub-relay --key-file server.key
 	warns '--tls-ca has no effect' bk-bookied --tls-ca ca.pem
 	warns "host.pem: the certificate's subjectAltName" bk-bookied "${with_tls[@]}" \
 	    --advertise localhost
@@ -225,14 +223,59 @@ start_at() {
 @test "a client warns if it connects unencrypted despite a key or tls line" {
 	start_bookie b1
 	start_hub h1 --shards 1
-	run -0 bk-add --key-file client.key -m entry log
-	[[ $output = *'--key-file has no effect without --peers-file'* ]]
 	printf '%s\n' "127.0.0.1 $server" '* plain' >client.peers
 	run -0 bk-add "${as_client[@]}" -m entry log
 	[[ $output = *"client.peers:1: this line does not apply to 127.0.0.1:${port[b1]},"* ]]
 	printf '%s\n' '* plain' "127.0.0.1:${port[h1]} tls" >client.peers
 	run -0 hub-pub --peers-file client.peers -m message news
 	[[ $output = *'client.peers:2: this line does not apply to'* ]]
+}
+
+# bats test_tags=quick
+@test "a key without a peers file is refused" {
+	local command
+	start_bookie b1 -C server.conf
+	start_hub h1 --shards 1
+	for command in 'bk-bookied -t' 'hub-relay -t' 'bk-bookied --listen 127.0.0.1:0' \
+	    'hub-relay --listen 127.0.0.1:0' 'bk-add -m entry log' 'hub-pub -m message news'; do
+		# shellcheck disable=SC2086 # a command and its options
+		run -78 timeout 60 $command --key-file client.key
+		[[ $output = *'--key-file needs --peers-file'* ]]
+	done
+	echo 'key-file server.key' >>server.conf
+	reload b1
+	[[ $said = *'--key-file needs --peers-file'*'reload failed'* ]]
+}
+
+# bats test_tags=quick
+@test "a program's own TLS option forbids plaintext to a hub, and a shared one warns" {
+	local list=(hub-relay --list topics) warning='the connection is not encrypted; TLS'
+	make_cert ca host
+	start_bookie b1
+	start_hub h1 --shards 1 --listen "unix:$dir/socket"
+	export HUB=tcp://127.0.0.1:${port[h1]}
+	hub-sub -s x -c 0 news
+	run -77 "${list[@]}" --tls-ca ca.pem
+	[[ $output = *'refusing to connect unencrypted; TLS options do not apply'* ]]
+	echo 'hub-relay.tls-ca ca.pem' >own.conf
+	run -77 "${list[@]}" -C own.conf
+	echo 'tls-ca ca.pem' >shared.conf
+	run -77 "${list[@]}" -C shared.conf --tls-cert host.pem --tls-key host.key
+	run -0 "${list[@]}" -C shared.conf
+	[[ $output = *"$warning"* ]]
+	run -0 hub-pub -C shared.conf -m message news
+	[[ ${#lines[@]} -eq 1 && $output = *"$warning"* ]]
+
+	# Neither applies to a Unix socket or to a connection with keys.
+	run --separate-stderr -0 "${list[@]}" --tls-ca ca.pem --hub "unix:$dir/socket"
+	[ -z "$stderr" ]
+	stop h1
+	printf '%s\n' "127.0.0.1:${port[b1]} plain" "app $client" >peers
+	start_hub h1 "${as_server[@]}"
+	run --separate-stderr -0 "${list[@]}" --tls-ca ca.pem "${as_client[@]}"
+	[ -z "$stderr" ]
+	run -0 hub-pub -C shared.conf "${as_client[@]}" -m message news
+	[ -z "$output" ]
 }
 
 @test "a reload applies added security settings and keeps removed ones" {

@@ -48,6 +48,7 @@ exposed='the file holds a secret but is accessible to all users'
 	bk-ledger keygen seal
 	chown 12345 key seal
 	chmod 644 key seal
-	run -0 bk-add --key-file key --seal seal -m x app
+	echo '* plain' >peers
+	run -0 bk-add --key-file key --peers-file peers --seal seal -m x app
 	[[ $output == *"key: $exposed"* && $output == *"seal: $exposed"* ]]
 }

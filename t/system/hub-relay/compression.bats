@@ -155,7 +155,7 @@ crosses_compressed() {
 	    hub-relay --ensemble 1 --listen "$centre:4080" --ready-fd 5
 	await_ready h1
 	echo "$centre:4081 stream tcp nowait root $build/bin/hub-relay hub-relay" \
-	    "-C /dev/null --hub tcp://$centre:4080" >inetd.conf
+	    "-C /dev/null --listen 4081 --hub tcp://$centre:4080" >inetd.conf
 	start inetd exec_at centre /usr/sbin/inetd -i "$dir/inetd.conf"
 	seq -f %0100g 10000 >lines
 	crosses_compressed 4080

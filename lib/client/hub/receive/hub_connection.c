@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -21,6 +22,8 @@
  * delays the reconnect. */
 #define STABLE_TIME (1 * BK_SECOND)
 #define KEEPALIVE_SECONDS 5 /* idle seconds before a TCP keepalive probe */
+#define NO_TLS \
+	"TLS options do not apply to hubs, so use key-file and peers-file"
 
 static const struct bk_conn_config conn_config = {
     /* Accept the same maximum frame size as Apache's clients. */
@@ -186,6 +189,35 @@ keep_alive(int fd)
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &idle, sizeof(idle));
 }
 
+static bool
+is_plaintext(const struct bk_hub_link *link)
+{
+	const struct bk_security *how = &link->dialer.security;
+
+	return (bk_addr_unix_path(link->address) == NULL &&
+	    (bk_trust_file(how->trust) == NULL ||
+		bk_trust_transport(how->trust, how->name) ==
+		    BK_TRANSPORT_PLAIN));
+}
+
+/* Return false if the client's TLS options forbid this connection. */
+static bool
+check_plaintext(struct bk_hub_link *link)
+{
+	static atomic_flag has_warned = ATOMIC_FLAG_INIT;
+
+	if (link->hub->plaintext == BK_HUB_PLAINTEXT_ALLOW ||
+	    !is_plaintext(link))
+		return (true);
+	if (link->hub->plaintext == BK_HUB_PLAINTEXT_REFUSE)
+		return (false);
+	if (!atomic_flag_test_and_set(&has_warned))
+		bk_log(BK_LOG_WARNING,
+		    "hub %s: the connection is not encrypted; " NO_TLS,
+		    link->address);
+	return (true);
+}
+
 static void
 on_dialed(void *arg, int error)
 {
@@ -194,6 +226,11 @@ on_dialed(void *arg, int error)
 	if (error != 0) {
 		link->is_old = false; /* It may have stopped for its upgrade. */
 		link_down(link, bk_dial_strerror(error));
+		return;
+	}
+	if (!check_plaintext(link)) {
+		link->hub->refused = true;
+		link_down(link, "refusing to connect unencrypted; " NO_TLS);
 		return;
 	}
 	keep_alive(bk_conn_fd(link->dialer.conn));

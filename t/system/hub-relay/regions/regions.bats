@@ -146,7 +146,7 @@ is_linked_except_one_shard() {
 		run --separate-stderr -78 hub-relay -t --region ams --peer "$peer"
 		[[ $stderr = "hub-relay: error: --peer: "* ]]
 	done
-	hub-relay -t --region ams --peer fra=tcp://a:1,unix:b --peer lhr=tcp://a:1
+	hub-relay -t --listen 4080 --region ams --peer fra=tcp://a:1,unix:b --peer lhr=tcp://a:1
 }
 
 # bats test_tags=quick
