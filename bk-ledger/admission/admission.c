@@ -118,13 +118,33 @@ report_restored(const struct bk_admitted *l, const struct bk_admitted_key *k)
 			"another key is admitted for its logs");
 }
 
+/* Replace an unreadable list by an empty one. The daemons add their revocations again. */
+static enum bk_status
+clear_if_corrupt(const struct bk_tree *t)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_buf text = {0};
+	struct bk_admitted l;
+	enum bk_status status = bk_admitted_read(t, &l);
+
+	bk_admitted_fini(&l);
+	if (status != BK_EBADMETA)
+		return (BK_OK);
+	bk_tree_path(t, path, BK_ADMITTED_PATH);
+	if ((status = bk_admitted_encode(&l, &text)) == BK_OK)
+		status = bk_node_set(t->meta, path, bk_buf_content(&text),
+		    BK_ANY_VERSION, NULL);
+	bk_buf_fini(&text);
+	return (status);
+}
+
 enum bk_status
 admission_restore(const struct bk_tree *t, struct bk_bytes text)
 {
 	struct bk_admitted saved, l = {0};
 	enum bk_status status = bk_admitted_decode(text, &saved);
 
-	if (status == BK_OK)
+	if (status == BK_OK && (status = clear_if_corrupt(t)) == BK_OK)
 		status = admission_update(t, merge, &saved, &l);
 	for (size_t i = 0; status == BK_OK && i < saved.nkeys; i++)
 		if (bk_admitted_newest(&saved, saved.keys[i].name) ==

@@ -1,0 +1,6 @@
+# bk-ledger/admission/revoke.c
+# A bookie without a session has not confirmed a revocation.
+# test: t/system/bk-ledger/admission.bats
+# case: revoke exits 75 and names the daemons that have not confirmed
+# expect: by hub
+s/version, true,/version, false,/
