@@ -25,6 +25,16 @@ if [[ ! -e $keys && -e $waiting_keys/server-keys ]]; then
 	config=$keys/config
 fi
 
+# Only a single server has this file, with the address of its gate.
+gate_file=/etc/bk/server-keys/gate
+
+# /etc/bk/config overrides this file.
+own_settings=/var/lib/bk-cluster/config
+
+is_single_server() {
+	[ -e $gate_file ]
+}
+
 say() {
 	echo "bk-server: $*" >&2
 }
@@ -47,6 +57,16 @@ put_file() {
 	sync "$1.new"
 	mv "$1.new" "$1"
 	sync "${1%/*}"
+}
+
+# add_setting NAME VALUE: adds the line, unless the file has this setting.
+add_setting() {
+	touch $own_settings
+	! cut -d ' ' -f 1 $own_settings | grep -qxF "$1" || return 0
+	{ cat $own_settings && echo "$1 $2"; } >$own_settings.new
+	chmod 644 $own_settings.new
+	sync $own_settings.new
+	mv $own_settings.new $own_settings
 }
 
 ledger_options=(-C "$config")
@@ -123,9 +143,13 @@ has_store() {
 	[[ -e $store/data.mdb && ! -e $store/moved ]]
 }
 
-require_packages() {
+require_daemons() {
 	[[ -x /usr/local/sbin/bk-bookied && -x /usr/local/sbin/hub-relay ]] ||
 	    die 69 'a server needs bk-bookied and hub-relay; install bk-bookie and bk-hub'
+}
+
+require_packages() {
+	require_daemons
 	[ -e /usr/share/java/zookeeper.jar ] || grep -qsw -e -cp /etc/bk/zookeeper.env ||
 	    die 69 "ZooKeeper is missing; install it with 'apt-get install zookeeper'"
 }

@@ -1,21 +1,12 @@
 #!/bin/bash
 # prepare-server.sh: checks that this machine can be a server, and gives its bookies and its
-# hub their addresses. Run this script as root.
+# hub their addresses. Run this script as root. With the operand "bookie", it only gives a
+# single server's further bookies their ports.
 
 # shellcheck source=bk-ledger/etc/machines.sh
 . /usr/local/share/bk/bk-ledger/machines.sh
-
-# /etc/bk/config overrides this file.
-own_settings=/var/lib/bk-cluster/config
-
-# add_setting NAME VALUE: adds the line, unless the file has this setting.
-add_setting() {
-	touch $own_settings
-	! cut -d ' ' -f 1 $own_settings | grep -qxF "$1" || return 0
-	{ cat $own_settings && echo "$1 $2"; } >$own_settings.new
-	sync $own_settings.new
-	mv $own_settings.new $own_settings
-}
+# shellcheck source=bk-ledger/etc/single-server.sh
+. /usr/local/share/bk/bk-ledger/single-server.sh
 
 # keep_id SETTING [INSTANCE]: if this bookie has data, sets its id to the one in its cookie.
 keep_id() {
@@ -49,9 +40,16 @@ write_settings() {
 	sync "${own_settings%/*}"
 }
 
+umask 022
+if is_single_server; then
+	prepare_single_server
+	[[ -n ${1-} ]] || ! has_systemd || systemctl --no-block start bk-gate.service
+	exit
+fi
+[ -z "${1-}" ] || exit 0
+
 # The bookie starts even if ZooKeeper is refused, so its settings come first. The bookies
 # of a growing cluster need their old settings until it has moved.
-umask 022
 read_machines
 find_own_entry
 has_store || write_settings

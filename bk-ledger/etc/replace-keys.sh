@@ -136,8 +136,9 @@ import_replacement() {
 		import_keys
 		return
 	fi
-	receive_keys
 	lock_keys
+	[ ! -e /etc/bk/client-keys/admitted ] ||
+	    die 73 'this machine is admitted to a single server; move /etc/bk/client-keys aside'
 	require_same_kind
 	[ -n "${1-}" ] || ! was_replaced "$new" ||
 	    die 73 'this machine has already replaced these secrets; nothing was changed; export' \

@@ -84,9 +84,9 @@ make_keys() {
 	sync /etc/bk
 }
 
-do_keys() {
+# zookeeper_keys MACHINE...
+zookeeper_keys() {
 	local wanted
-	(($# > 0)) || die 64 'name the machines, as in: bk-server keys one two three'
 	parse_machines "$@" || exit 64
 	find_own_entry
 	require_packages
@@ -102,20 +102,38 @@ do_keys() {
 	    '"Growing to three servers" in bk-operate(7), which uses "move" instead of "init"'
 }
 
+# A lone server that already has a ZooKeeper keeps it.
+do_keys() {
+	(($# > 0)) || die 64 'name the servers, as in: bk-server keys one two three'
+	if (($# == 1)) && { is_single_server || { [ ! -e "$keys" ] && ! may_vote; }; }; then
+		single_keys "$1"
+	elif is_single_server; then
+		die 73 'this is a single server, which cannot grow in place; back it up, and restore' \
+		    'the backup into a new cluster'
+	else
+		zookeeper_keys "$@"
+	fi
+}
+
 # Every server gets the clients' keys too, so that they survive the loss of a machine.
 export_keys() {
 	local folders=(client-keys)
 	[ "$1" = client ] || folders+=(server-keys)
+	if is_single_server; then
+		[ "$1" = server ] ||
+		    die 64 "give each machine its own key: bk-server admit NAME | ssh NAME bk-server import"
+		folders=(server-keys)
+	fi
 	[ -e "$keys" ] || die 66 "this machine has no $keys; see 'bk-server keys'"
 	# The checksum of gzip reveals an interrupted transfer.
 	tar -C "${keys%/*}" -cz "${folders[@]}"
 }
 
-# Unpacks the output of "bk-server export" in $new.
+# Unpacks the output of "bk-server export" or "bk-server admit" in $new.
 receive_keys() {
 	make_scratch
-	if ! tar -C "$new" -xz || [ ! -s "$new/client-keys/config" ]; then
-		die 65 "the input is not the complete output of 'bk-server export';" \
+	if ! tar -C "$new" -xz || [[ ! -s $new/client-keys/config && ! -s $new/server-keys/gate ]]; then
+		die 65 "the input is not the complete output of 'bk-server export' or 'admit';" \
 		    'nothing was changed'
 	fi
 }
@@ -125,11 +143,14 @@ cluster_in() {
 	sed -n 's/^cluster "\(.*\)"$/\1/p' "$1/client-keys/config"
 }
 
-import_keys() {
-	local folder
+refuse_own_store() {
 	! has_store || die 73 "this machine has its own cluster in $store;" \
 	    'see "Growing to three servers" in bk-operate(7)'
-	receive_keys
+}
+
+import_keys() {
+	local folder
+	refuse_own_store
 	[ ! -e "$new/server-keys" ] || id bk &>/dev/null ||
 	    die 69 'the user bk is missing; install the bookie first'
 	for folder in "$new"/*-keys; do

@@ -111,7 +111,8 @@ check_second_replacement() {
 # checks that a snapshot exists.
 replace_all_secrets() {
 	boot one web1
-	ssh one 'bk-server keys one; bk-server export client' >old.tgz
+	create_zookeeper_keys
+	ssh one bk-server export client >old.tgz
 	ssh web1 bk-server import <old.tgz
 	ssh one 'install -D /dev/null /var/lib/bk-zookeeper/version-2/snapshot.0
 	    bk-server rekey --all; bk-server export client' >new.tgz

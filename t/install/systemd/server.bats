@@ -21,7 +21,7 @@ does_not_start() {
 	# Each command of the README's loops prints itself.
 	bash -e <(echo 'bk-server() { printf "bk-server %s" "$*"; [ "$1" = export ] || echo; }
 	    ssh() { [ "$3" != import ] || printf "%s | " "$(cat)"; echo "ssh $*"; }'
-	    readme_block 7 | commands) | sed 's/^ssh one //' | diff create -
+	    readme_block 8 | commands) | sed 's/^ssh one //' | diff create -
 	display bk-tour.7 'Creating the cluster' | commands | diff create -
 	[ "$(wc -l <create)" -le 10 ]
 	[ "$(procedure 'Admitting a client machine' | wc -l)" -le 2 ]
@@ -214,7 +214,8 @@ recover() (
 	grep -q 'three fresh machines' "$top/README"
 	boot one web1
 	ssh one systemctl start bk-cluster
-	refuses 0 'Growing to three servers' one bk-server keys one
+	run -0 create_zookeeper_keys
+	[[ $output = *'Growing to three servers'* ]]
 	refuses 78 'bk-server move' one bk-server rekey
 	follow 'Admitting a client machine' 1
 	ssh one 'bk-server create; systemctl start bk-zookeeper'
@@ -230,7 +231,8 @@ recover() (
 @test "the mark of a pending move is removed after the move" {
 	local mark=/etc/bk/client-keys/moving
 	boot one web1
-	ssh one 'systemctl start bk-cluster; bk-add -m line log; bk-server keys one'
+	ssh one 'systemctl start bk-cluster; bk-add -m line log'
+	create_zookeeper_keys
 	follow 'Admitting a client machine' 1
 	ssh one bk-server export client | ssh web1 bk-server import --replace
 	ssh web1 test -e $mark

@@ -42,9 +42,17 @@ boot() {
 	done
 }
 
+# Creates keys for a ZooKeeper on the machine one alone, which saves booting two more.
+# "bk-server keys one" would set up a server without ZooKeeper.
+create_zookeeper_keys() {
+	ssh one 'for file in machines server-keys; do . /usr/local/share/bk/bk-ledger/$file.sh; done
+	    zookeeper_keys one'
+}
+
 # Makes the machine one a secured cluster by itself.
 create_single_server() {
-	ssh one 'echo ensemble 1 >>/etc/bk/config; bk-server keys one; bk-server create
+	create_zookeeper_keys
+	ssh one 'echo ensemble 1 >>/etc/bk/config; bk-server create
 	    systemctl enable --now bk-server; bk-server init'
 }
 

@@ -1,0 +1,166 @@
+#!/usr/bin/env bats
+# One log server and the machines that it admits, under systemd and without Java.
+# limit: 900 s
+# bats file_tags=root,slow
+# suite: ops
+
+# shellcheck disable=SC2016,SC2029,SC2154 # shells of the machines; variables of common.bash
+load ../../lib/shell/common
+load ../../lib/shell/examples
+load ../../lib/shell/servers
+
+servers=(logs web7 web8)
+from=logs
+
+machines() {
+	"$top/t/install/systemd/machines" "$dir/machines" "$@"
+}
+
+# admit HOST [NAME [RIGHT...]]
+admit() {
+	ssh logs bk-server admit "${2:-$1}" "${@:3}" | ssh "$1" bk-server import
+}
+
+start_server() {
+	ssh logs 'bk-server keys logs; systemctl enable --now bk-server; bk-server wait'
+}
+
+# has_lines LOG N: the log has the numbers from 1 to N, each once.
+has_lines() {
+	ssh logs bk-read "$1" 2>/dev/null | cmp -s - <(seq "$2")
+}
+
+# ship FIRST LAST: both senders log these numbers.
+ship() {
+	local host
+	for host in web7 web8; do
+		ssh $host "seq $1 $2 >>/var/log/app.log"
+	done
+}
+
+await_lines() {
+	wait_until 300 has_lines app.web7 "$1"
+	wait_until 300 has_lines app.web8 "$1"
+}
+
+# bats test_tags=release
+@test "the README's single server survives a reboot, and is restored onto a fresh machine" {
+	boot logs web7 web8
+	run ! ssh logs command -v java
+	readme_block 7 | commands | sed 's/  *#.*//' >printed
+	[ "$(grep -vc 'web7' printed)" -le 4 ]
+	ship 1 100
+	run_as_root < <(grep -v revoke printed)
+	run_as_root < <(grep web7 printed | grep -v revoke | sed s/web7/web8/g)
+	await_lines 100
+
+	machines reboot logs
+	ship 101 200
+	await_lines 200
+	run_as_root < <(grep revoke printed | sed s/web7/web8/)
+	admit web8
+	admit web8 old
+	ssh logs bk-server revoke old
+	admit web8
+	ssh web8 systemctl restart bk-ship@app
+
+	ssh logs 'mkdir /srv/backup'
+	ssh logs "$(display bk-server.8 'Restoring a single server' 1)"
+	ssh logs 'cp -a /srv/backup /srv/server-keys.tgz /mnt'
+	ship 201 300
+	await_lines 300
+	machines replace logs
+	set_up logs
+	ship 301 400
+	run -0 ssh logs "cp -a /mnt/backup /mnt/server-keys.tgz /srv
+	    $(display bk-server.8 'Restoring a single server' 2)"
+	[[ $output = *'admits web7'* && $output = *'admits web8'* && $output != *'admits old'* ]]
+	await_lines 400
+	run_as_root < <(grep revoke printed)
+	run -77 ssh web7 bk-add -m late other.web7
+}
+
+@test "a single server stores lines, and an admitted machine can only append to its own logs" {
+	boot logs web7
+	refuses 78 'no gate' logs bk-server admit web7
+	refuses 78 'no gate' logs bk-server revoke web7
+	refuses 78 hostnamectl logs bk-server keys other
+	ssh logs 'bk-server keys logs; bk-server create; systemctl enable --now bk-server
+	    bk-server init; bk-add -m secret app.logs'
+	etc_files logs >before
+	ssh logs bk-server keys logs
+	refuses 73 'cannot grow' logs bk-server keys logs web7 web8
+	refuses 78 'needs ZooKeeper' logs bk-server move
+	refuses 64 'bk-server admit' logs bk-server export client
+	refuses 64 usage logs bk-server admit web7 --force
+	etc_files logs | diff before -
+
+	ssh logs 'bk-server wait; bk-server admit web7' >first.tgz
+	refuses 65 'not the complete' web7 bk-server import < <(head -c -4 first.tgz)
+	refuses 73 'is a server' logs bk-server import <first.tgz
+	run -0 ssh web7 bk-server import <first.tgz
+	[ -z "$output" ]
+	[ "$(ssh web7 'stat -c "%G %a" /etc/bk/client-keys/machine.key')" = 'bk-writers 640' ]
+	[ "$(ssh web7 'bk-add -m one app.%h; bk-read app.web7')" = one ]
+	run -77 ssh web7 bk-read app.logs
+	run -77 ssh web7 bk-ledger delete -y app.web7
+
+	ssh logs bk-server admit --rights web7 read=app.logs
+	[ "$(ssh web7 bk-read app.logs)" = secret ]
+	ssh web7 cp -p /etc/bk/client-keys/machine.key /root/old.key
+	ssh logs bk-server admit web7 >second.tgz
+	ssh web7 bk-add -m two app.web7
+	ssh web7 bk-server import <second.tgz
+	[ "$(ssh logs bk-server admit)" = $'web7\town read=app.logs' ]
+	run -77 ssh web7 bk-read --key-file /root/old.key app.web7
+	ssh logs bk-server revoke web7
+	run -77 ssh web7 bk-add -m three app.web7
+	admit web7
+	[ "$(ssh web7 bk-read app.web7 | xargs)" = 'one two' ]
+	prints_nothing ssh logs 'systemctl --no-legend --failed list-units "bk-*" "hub-*"'
+}
+
+@test "import chooses the name for %h, and lists the units that lack rights" {
+	boot logs web7
+	start_server
+	ssh web7 'systemctl enable bk-ship@app bk-ship@web bk-journal
+	    echo LOG=shared >/etc/bk/add-web.env'
+	run -0 admit web7 front
+	[[ $output = *'%h stands for front'*'log shared of bk-ship@web'* ]]
+	[[ $output != *bk-ship@app* && $output != *bk-journal* ]]
+	ssh logs "${output##*run: }"
+	run -0 admit web7 front
+	[[ $output != *'do not cover'* ]]
+	[ "$(ssh web7 'bk-add -m one app.%h; bk-read app.front')" = one ]
+
+	admit web7
+	ssh web7 bk-add -m two app.%h
+	run -0 admit web7 back
+	[[ $output = *'%h still stands for web7'*'log app.web7 of bk-ship@app'* ]]
+
+	ssh logs systemctl stop hub-relay
+	run -69 admit web7
+	[[ $output = *'no hub'* ]]
+}
+
+@test "a running bk-cluster keeps its data, its copies and its local programs" {
+	boot logs web7
+	ssh logs 'usermod -aG bk-users alice; seq 10 >/var/log/app.log
+	    systemctl enable --now bk-cluster bk-bookied@b2 bk-ship@app
+	    hub-sub -s x -c 0 jobs; hub-pub -m job jobs'
+	wait_until 300 has_lines app.logs 10
+	ssh logs 'bk-ledger bookies -o "%i\n"' >ids
+	start_server
+	ssh logs 'seq 11 20 >>/var/log/app.log'
+	wait_until 300 has_lines app.logs 20
+	ssh logs 'bk-ledger bookies -o "%i\n"' | diff ids -
+	[ "$(machines user logs 'bk-add -m line own; hub-sub -s x -c 1 jobs')" = job ]
+
+	admit web7
+	ssh web7 bk-add -m line app.web7
+	[ "$(ssh logs 'bk-ledger list -o "%W\n" app.web7')" = 2 ]
+	# A bookie that is added later gets a port too.
+	ssh logs systemctl start bk-bookied@b3
+	ssh web7 bk-add -E 3 -W 3 -A 3 -m line wide.web7
+	wait_until 120 machines user logs bk-ledger status
+}
