@@ -24,6 +24,7 @@
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/protection.h"
+#include "daemon/admission/follow.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/watchdog.h"
 #include "daemon/settings/advertise.h"
@@ -413,6 +414,7 @@ finish(struct bookie *b)
 	limbo_repair_free(b->limbo_repair);
 	bk_watchdog_free(b->watchdog);
 	idle_free(b->idle);
+	bk_admission_stop(b->admission);
 	membership_close(b->membership);
 	bk_web_free(b->web);
 	bk_sockets_close(&b->sockets);

@@ -12,6 +12,7 @@
 #include "config/opt/common.h"
 #include "connect/hub_alarm.h"
 #include "connect/protection.h"
+#include "daemon/admission/follow.h"
 #include "daemon/conn/exposure.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/process.h"
@@ -406,6 +407,7 @@ finish(struct relay *r)
 
 	bk_web_free(r->web);
 	server_free(r->server);
+	bk_admission_stop(r->admission);
 	links_free(r->hub.links);
 	ownership_free(r->hub.ownership);
 	peer_sync_fini(&r->peers);

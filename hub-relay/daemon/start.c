@@ -14,6 +14,7 @@
 #include "connect/local.h"
 #include "connect/protection.h"
 #include "connect/rights.h"
+#include "daemon/admission/follow.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/process.h"
 #include "daemon/settings/advertise.h"
@@ -450,6 +451,9 @@ serve(struct relay *r)
 
 	if (bk_trust_config_open(&hub->trust) == -1)
 		return (EX_CONFIG);
+	r->admission = bk_admission_follow(hub->runtime->meta,
+	    hub->runtime->tree.root, hub->trust, "hub",
+	    *r->self.tcp != '\0' ? r->self.tcp : r->self.id, NULL);
 	randombytes_buf(hub->key, sizeof(hub->key));
 	hub->ledger_size = bk_clamp_size(r->options->ledger_size);
 	hub->observer = &replication_observer;

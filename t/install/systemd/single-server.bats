@@ -48,16 +48,16 @@ await_lines() {
 	boot logs web7 web8
 	run ! ssh logs command -v java
 	readme_block 7 | commands | sed 's/  *#.*//' >printed
-	[ "$(grep -vc 'web7' printed)" -le 4 ]
+	[ "$(wc -l <printed)" -le 4 ]
 	ship 1 100
-	run_as_root < <(grep -v revoke printed)
-	run_as_root < <(grep web7 printed | grep -v revoke | sed s/web7/web8/g)
+	run_as_root <printed
+	run_as_root < <(grep web7 printed | sed s/web7/web8/g)
 	await_lines 100
 
 	machines reboot logs
 	ship 101 200
 	await_lines 200
-	run_as_root < <(grep revoke printed | sed s/web7/web8/)
+	ssh logs bk-server revoke web8
 	admit web8
 	admit web8 old
 	ssh logs bk-server revoke old
@@ -76,7 +76,7 @@ await_lines() {
 	    $(display bk-server.8 'Restoring a single server' 2)"
 	[[ $output = *'admits web7'* && $output = *'admits web8'* && $output != *'admits old'* ]]
 	await_lines 400
-	run_as_root < <(grep revoke printed)
+	ssh logs bk-server revoke web7
 	run -77 ssh web7 bk-add -m late other.web7
 }
 
