@@ -211,8 +211,6 @@ live_writer() {
 # bats test_tags=store:local
 @test "import refuses entries that would expire at once, unless --age-limits decides" {
 	seq 1 20 | add --roll-size 16 app
-	seq 100000 | add --raw --keep-size 1M stream
-	[ "$(bk-ledger logs -o %N stream)" -gt 1 ]
 	bk-ledger export app >saved
 	local before
 	before=$(bk-ledger list)
@@ -226,7 +224,9 @@ live_writer() {
 	bk-ledger import --keep-time 1ms --age-limits keep expiring <saved
 	[ "$(bk-ledger logs -o %a expiring)" = 1 ]
 	prints_nothing bk-ledger import --keep-time 1d recent <saved
-	bk-ledger export stream | bk-ledger import --keep-time 1ms whole
+	# The age of the last ledger counts from the import.
+	add -m line single
+	bk-ledger export single | bk-ledger import --keep-time 1ms whole
 }
 
 # bats test_tags=store:local
