@@ -222,6 +222,8 @@ examine(const struct options *o, const struct bk_buf *names,
 	status = bk_hubs_open(&config, &events, NULL, &s.loss.hubs);
 	if (status == BK_ENONODE && config.cluster == NULL)
 		return (0);
+	if (status == BK_EUNREACHABLE && !o->wait)
+		return (handle_failed_count(o, status));
 	if (status != BK_OK)
 		return (bk_status_exit(status));
 	status = count_all(&s, names);

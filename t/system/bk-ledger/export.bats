@@ -208,7 +208,7 @@ live_writer() {
 	[ "$(bk-read copy)" = mine ]
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,quick
 @test "import refuses entries that would expire at once, unless --age-limits decides" {
 	seq 1 20 | add --roll-size 16 app
 	bk-ledger export app >saved

@@ -59,7 +59,7 @@ import_old_log() {
 
 @test "imported ledgers keep their age" {
 	import_old_log
-	bk-ledger set --keep-time 30d log
+	bk-ledger set -y --keep-time 30d log
 	bk-add -m 4 log
 	[ "$(bk-read log)" = "$(seq 2 4)" ]
 }
@@ -78,7 +78,7 @@ import_old_log() {
 	bk-ledger dump >backup
 	bk-ledger delete -y log
 	bk-ledger load <backup
-	bk-ledger set --keep-time 30d log
+	bk-ledger set -y --keep-time 30d log
 	compacts_to "$(seq 2 3)"
 }
 
@@ -93,7 +93,7 @@ clock_writes() {
 	oldest=$(bk-read -c 1 -o %l log)
 	[ "$(bk-ledger truncate -n --older 30d log)" = "$oldest" ]
 	[ "$(clock_writes)" -eq 0 ]
-	bk-ledger set --keep-time 30d log
+	bk-ledger set -y --keep-time 30d log
 	run -0 bk-ledger compact -n
 	[ "${lines[0]}" = "log"$'\t'"$oldest" ]
 	prints_nothing bk-ledger truncate -y --older 45d log

@@ -42,6 +42,7 @@ load ../../lib/shell/common
 	[ "$(bk-read b)" = line ]
 }
 
+# bats test_tags=quick
 @test "every retention limit needs a unit, and a time may not have the unit m" {
 	local command value
 	bk-add -q -m x app
@@ -90,6 +91,7 @@ load ../../lib/shell/common
 	[[ $output = *"set --keep-size 2000B app'"*"set --keep-time 5min app'" ]]
 }
 
+# bats test_tags=quick
 @test "a home that cannot be entered has no configuration file" {
 	local home plain=()
 	((EUID)) || plain=(setpriv '--bounding-set=-dac_override,-dac_read_search')

@@ -87,7 +87,7 @@ contents() {
 	sub -s x -n 4 -c 0 t
 	lag_is 4
 	[ "$(sub -s x -n 2 --peek t | xargs)" = '10 11' ]
-	run sub -s x -n 1 --drain t
+	run sub -ys x -n 1 --drain t
 	[[ $output = *'-n skipped the unacknowledged messages 8 to 10;'*11 ]]
 	run -64 hub-sub -n 1 --seek start t
 	run -64 hub-sub -n many t

@@ -166,7 +166,7 @@ missing separator after %t" ]
 	[ "$(timeout 60 hub-sub --seek start -c 5 t | cat)" = "$(seq 1 5)" ]
 	[ "$(timeout 60 hub-sub -s x --seek start -c 5 t | cat)" = \
 	    "$(seq 1 5)" ]
-	hub-pub --keep none t
+	hub-pub -y --keep none t
 }
 
 # offers PROGRAM WORD COMPLETION: the word has exactly this completion. A program

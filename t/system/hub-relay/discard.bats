@@ -77,6 +77,7 @@ is_refused() {
 	asks_nothing 'hub-sub -s x -c 0 --seek end --where a=b t'
 }
 
+# bats test_tags=quick
 @test "a script discards no backlog without -y, and may repeat the stored values" {
 	minimal_region
 	publish_backlog 20
@@ -119,6 +120,11 @@ is_refused() {
 	await moved
 	[[ $status = 64 || $status = 75 ]]
 	lag_is 4
+}
+
+@test "a standby with a filter creates the local cluster, like any other run" {
+	run -0 sub -s x --wait --where k=v -c 0 t
+	lag_is 0
 }
 
 @test "with -y, --where says what it discards, and nothing else" {

@@ -77,7 +77,7 @@ tick() {
 	[ "$(sub --since 1h --peek a.1 | xargs)" = 'old one' ]
 	[ "$(sub --since "$when" --peek -s x a.1)" = one ]
 	[ "$(sub -s x --lag a.1)" -eq 2 ]
-	[ "$(sub --since "$when" -s x -c 1 a.1)" = one ]
+	[ "$(sub --since "$when" -ys x -c 1 a.1)" = one ]
 	[ "$(sub -s x --lag a.1)" -eq 0 ]
 	sub --since 1h -s x -c 0 a.1
 	[ "$(sub -s x --lag a.1)" -eq 2 ]

@@ -107,7 +107,7 @@ steers_failed_jobs() {
 	sub -s x --list -o '%s\n' t | cmp - expected
 	sub -s x --peek t | cmp - expected
 	sub -s x --ack=none -c 69989 t | cmp - expected
-	sub -s x --bound 2 -c 0 t
+	sub -ys x --bound 2 -c 0 t
 	[ "$(sub -s x --drain t | xargs)" = '69989 69999' ]
 }
 
