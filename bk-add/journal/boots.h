@@ -21,6 +21,10 @@ struct boots {
  * BK_ESYS if journalctl has failed. */
 enum bk_status boots_find_start(struct journalctl *c,
     struct bk_journal_position *p);
+/* Find the first or the last entry with a FIELD=value match, or else zero *entry. This
+ * blocks too. */
+enum bk_status boots_find_entry(struct journalctl *c, const char *match,
+    bool last, struct stamp *entry);
 /* Add the boots to an opaque outline. Only those that must be sorted get more than
  * their id. This blocks too. */
 enum bk_status boots_query(struct outline *o, struct journalctl *c,

@@ -5,6 +5,9 @@
  * The custom metadata key "bk.journal" of each ledger therefore holds the cursor
  * of the last journal entry before that ledger, and lists the finished boots.
  *
+ * Other writers copy the position to their own ledgers, under another key. It
+ * applies once all ledgers of the journal have been deleted.
+ *
  * An oversized journal entry is stored in parts, in ledgers that hold nothing
  * else. All parts but the last have the maximum size. In those ledgers, the key
  * also has the cursor of the oversized entry, and the number of its parts in earlier

@@ -166,8 +166,8 @@ has_other_boot(const struct span *s)
 }
 
 /* One machine's boots can overlap too if its clock is wrong, but it has one current file. */
-static bool
-has_several_writers(const struct outline *o)
+bool
+journal_files_have_several_writers(const struct outline *o)
 {
 	for (size_t i = 0; i < o->nspans; i++) {
 		const struct span *a = &o->spans[i];
@@ -203,7 +203,7 @@ journal_files_check(struct journal_files *f, struct journalctl *c,
 	if (c->operands->names_files)
 		check_new_files(f, o, p);
 	if (c->operands->names_files || c->operands->merges)
-		f->has_several_writers |= has_several_writers(o);
+		f->has_several_writers |= journal_files_have_several_writers(o);
 	/* A file that journald is just creating fails only once. */
 	f->reports = true;
 	if (status != BK_OK || !f->has_failure)

@@ -34,6 +34,8 @@ struct journal_files {
 enum bk_status journal_files_check(struct journal_files *f,
     struct journalctl *c, const struct outline *o,
     const struct bk_journal_position *p);
+/* Return whether two boots have written to the journal at the same time. */
+bool journal_files_have_several_writers(const struct outline *o);
 void journal_files_fini(struct journal_files *f);
 
 #endif

@@ -188,8 +188,9 @@ bk_journal_advance(struct bk_journal_position *p, const char *cursor)
 	(void)strlcpy(p->stored, cursor, sizeof(p->stored));
 }
 
-enum bk_status
-bk_journal_record(struct bk_ledger_meta *m, const struct bk_journal_position *p)
+static enum bk_status
+write_key(struct bk_ledger_meta *m, const char *key,
+    const struct bk_journal_position *p)
 {
 	struct bk_buf value = {0};
 	int failed = bk_buf_printf(&value, "%s\n%s\n%zu\n", p->stored, p->split,
@@ -203,10 +204,16 @@ bk_journal_record(struct bk_ledger_meta *m, const struct bk_journal_position *p)
 		failed |= bk_buf_printf(&value, "\n");
 	}
 	if (failed == 0)
-		failed = bk_ledger_meta_set_custom(m, BK_JOURNAL_KEY,
-		    bk_buf_head(&value), bk_buf_len(&value));
+		failed = bk_ledger_meta_set_custom(m, key, bk_buf_head(&value),
+		    bk_buf_len(&value));
 	bk_buf_fini(&value);
 	return (failed == 0 ? BK_OK : BK_ENOMEM);
+}
+
+enum bk_status
+bk_journal_record(struct bk_ledger_meta *m, const struct bk_journal_position *p)
+{
+	return (write_key(m, BK_JOURNAL_KEY, p));
 }
 
 /* Read the optional line of the rank and the boots. */
@@ -294,6 +301,64 @@ bk_journal_read_end(struct bk_reader *reader, struct bk_keyring *keyring,
 	    on_journal_entry, &end));
 }
 
+bool
+bk_journal_read_carried(const struct bk_ledger_meta *m,
+    struct bk_journal_position *p)
+{
+	const struct bk_custom *key =
+	    bk_ledger_meta_custom(m, BK_JOURNAL_CARRIED_KEY);
+
+	return (key != NULL && read_key(p, key));
+}
+
+static enum bk_status
+carry_key(const struct bk_custom *key, struct bk_ledger_meta *next)
+{
+	return (key == NULL ||
+		    bk_ledger_meta_set_custom(next, BK_JOURNAL_CARRIED_KEY,
+			key->value, key->len) == 0 ?
+		BK_OK :
+		BK_ENOMEM);
+}
+
+enum bk_status
+bk_journal_carry(struct bk_client *c, int64_t id,
+    const struct bk_ledger_meta *m, struct bk_keyring *keyring,
+    struct bk_ledger_meta *next)
+{
+	const struct bk_custom *start =
+	    bk_ledger_meta_custom(m, BK_JOURNAL_KEY);
+	bool is_encrypted = bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL;
+	struct bk_journal_position *end;
+	struct bk_reader *reader;
+	enum bk_status status;
+
+	if (bk_ledger_meta_custom(next, BK_JOURNAL_KEY) != NULL)
+		return (BK_OK);
+	if (start == NULL)
+		return (
+		    carry_key(bk_ledger_meta_custom(m, BK_JOURNAL_CARRIED_KEY),
+			next));
+	if (m->last_entry < 0)
+		return (carry_key(start, next));
+	if ((end = calloc(1, sizeof(*end))) == NULL)
+		return (BK_ENOMEM);
+	if ((status = bk_reader_open(c, id, NULL, &reader)) == BK_OK)
+		status = bk_journal_read_end(reader, keyring,
+		    BK_PAYLOAD_MAX - (is_encrypted ? BK_ENCRYPT_OVERHEAD : 0),
+		    end);
+	bk_reader_free(reader);
+	/* An unreadable entry must not block the writer, except during an outage. The
+	 * position at the ledger's start repeats entries, but omits none. */
+	if (status == BK_OK)
+		status = write_key(next, BK_JOURNAL_CARRIED_KEY, end);
+	else if ((status = bk_placement_check_writable(c, m->ack_quorum)) ==
+	    BK_OK)
+		status = carry_key(start, next);
+	free(end);
+	return (status);
+}
+
 enum bk_status
 bk_shipper_state_carry(struct bk_client *c, int64_t id,
     const struct bk_ledger_meta *m, struct bk_ledger_meta *next)
@@ -302,8 +367,10 @@ bk_shipper_state_carry(struct bk_client *c, int64_t id,
 	struct bk_journal_position p = {0};
 	struct bk_reader *reader;
 
-	if (status != BK_OK || bk_ledger_meta_custom(m, BK_JOURNAL_KEY) == NULL)
+	if (status != BK_OK)
 		return (status);
+	if (bk_ledger_meta_custom(m, BK_JOURNAL_KEY) == NULL)
+		return (bk_journal_carry(c, id, m, NULL, next));
 	if ((status = bk_reader_open(c, id, NULL, &reader)) == BK_OK &&
 	    (status = bk_journal_read_end(reader, NULL, 0, &p)) == BK_OK)
 		status = bk_journal_record(next, &p);

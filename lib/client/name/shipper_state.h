@@ -43,6 +43,8 @@ enum bk_status bk_position_measure(struct bk_client *c, int64_t id,
     struct bk_keyring *keyring, bool store, struct bk_ledger_meta *m);
 
 #define BK_JOURNAL_KEY "bk.journal"
+/* The position, in a ledger that has the entries of another program. */
+#define BK_JOURNAL_CARRIED_KEY "bk.journal.carried"
 #define BK_CURSOR_SIZE 256
 #define BK_JOURNAL_BOOTS 1024
 
@@ -76,6 +78,15 @@ enum bk_status bk_journal_record(struct bk_ledger_meta *m,
 enum bk_status bk_journal_read_end(struct bk_reader *reader,
     struct bk_keyring *keyring, size_t part_size,
     struct bk_journal_position *p);
+
+/* Read BK_JOURNAL_CARRIED_KEY. Return false if it is missing or corrupt. */
+bool bk_journal_read_carried(const struct bk_ledger_meta *m,
+    struct bk_journal_position *p);
+/* Unless the new ledger `next` has BK_JOURNAL_KEY, let it carry the journal's position at
+ * the end of its closed predecessor `id`, whose metadata is `m`. This blocks. */
+enum bk_status bk_journal_carry(struct bk_client *c, int64_t id,
+    const struct bk_ledger_meta *m, struct bk_keyring *keyring,
+    struct bk_ledger_meta *next);
 
 /* Record in `next` the positions at the end of the closed ledger `id`, whose
  * metadata is `m`. This blocks. Return BK_ESEALED if a position is known only to

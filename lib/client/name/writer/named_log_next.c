@@ -21,6 +21,7 @@
 #include "client/name/earlier.h"
 #include "client/name/previous_end.h"
 #include "client/name/retention/last_ledger.h"
+#include "client/name/shipper_state.h"
 
 #include <assert.h>
 #include <string.h>
@@ -155,6 +156,10 @@ describe(struct bk_named_log_writer *w, bool continues,
 
 		bk_previous_end_set(m, bk_chain_last_ledger(at), &w->previous);
 		bk_earlier_set(m, at, &w->previous);
+		if (status == BK_OK)
+			status = bk_journal_carry(w->client,
+			    bk_chain_last_ledger(at), &w->previous,
+			    w->params.ledger.keyring, m);
 	}
 	if (continues &&
 	    (bk_ledger_meta_set_number(m, BK_RUN_KEY,
