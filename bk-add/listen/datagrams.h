@@ -12,10 +12,13 @@ struct datagrams;
 struct datagrams *datagrams_new(struct bk_loop *loop, const struct options *o,
     const struct endpoints *e, struct bk_wake *wake);
 void datagrams_free(struct datagrams *d);
-/* Get the oldest datagram, which is valid until the next call. Return false if there is none. */
-bool datagrams_next(struct datagrams *d, struct bk_input_item *item);
-/* Return the prefix of --with-sender for that datagram. */
+/* Get the oldest datagram, which is valid until the next call. Return false if none
+ * arrived by the monotonic time `until`. */
+bool datagrams_next(struct datagrams *d, int64_t until,
+    struct bk_input_item *item);
+/* Return the prefix of --with-sender for that datagram, and its arrival time. */
 struct bk_bytes datagrams_prefix(const struct datagrams *d);
+int64_t datagrams_arrival(const struct datagrams *d);
 bool datagrams_are_waiting(const struct datagrams *d);
 /* Read what the sockets hold, and stop using them. */
 void datagrams_stop(struct datagrams *d);

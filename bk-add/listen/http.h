@@ -30,6 +30,8 @@ enum bk_status http_next(struct http *h, uint64_t taken,
     struct bk_input_item *item);
 /* Return the prefix of --with-sender for that entry. */
 struct bk_bytes http_prefix(const struct http *h);
+/* Return whether a request waits for its reply. */
+bool http_awaits_confirmation(const struct http *h);
 /* Report that the first `stored` entries of all inputs are stored. */
 void http_confirm(struct http *h, uint64_t stored);
 /* Refuse all requests that are not complete yet, and stop using the listening sockets. */

@@ -24,11 +24,18 @@ enum bk_status senders_next(struct senders *s, uint64_t taken,
     struct bk_input_item *item);
 /* Return the prefix of --with-sender for that entry. */
 struct bk_bytes senders_prefix(const struct senders *s);
+/* Return the monotonic time since which that entry's sender has waited for its turn. */
+int64_t senders_arrival(const struct senders *s);
+/* Return whether a connection has ended, and waits for senders_confirm(). */
+bool senders_await_confirmation(const struct senders *s);
 /* Close the ended connections whose entries are all among the first `stored`. */
 void senders_confirm(struct senders *s, uint64_t stored);
 
 /* Begin to end all connections, after the input that they have delivered. */
 void senders_stop(struct senders *s);
+/* Make senders_next() return all remaining input, one connection after another, without the
+ * event loop. It may then block for a short time. */
+void senders_drain(struct senders *s);
 /* Return whether input has arrived that senders_next() has not returned. */
 bool senders_have_input(const struct senders *s);
 

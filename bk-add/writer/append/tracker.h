@@ -7,6 +7,9 @@
 
 #include "client/ledger/writer/writer.h"
 
+/* The key of a ledger that holds the saved lines of bk-listen, from its first entry on. */
+#define SAVED_LINES_KEY "bk.saved"
+
 enum tracker_work {
 	WORK_NONE,
 	WORK_POSITION, /* The input has no new entry, but a newer position. */
@@ -33,6 +36,9 @@ struct tracker {
 	    const struct bk_ledger_meta *previous, struct bk_ledger_meta *next);
 	/* Return whether the next entry must start a new ledger. */
 	bool (*needs_ledger)(void *arg);
+	/* Return whether the next entry has its own time, even without --line-time.
+	 * May be NULL. */
+	bool (*has_times)(void *arg);
 	/* Record that the `n` oldest pending entries are stored. */
 	void (*stored)(void *arg, size_t n);
 	/* Return whether the input has failed and has logged why. */

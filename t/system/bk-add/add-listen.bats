@@ -578,7 +578,8 @@ os.execlp('bk-listen', 'bk-listen', 'in', '-')"
 	run -1 grep faster receiver.log
 }
 
-@test "a receiver that exits during an outage reports the unstored input" {
+@test "without a state directory, an exit during an outage reports the unstored input" {
+	export STATE_DIRECTORY=/dev/null
 	start_receiver
 	begin_outage
 	kill "${pid[receiver]}"

@@ -146,7 +146,7 @@ is_reset() {
 @test "a receiver that exits with unread input fails" {
 	start_receiver
 	plain=$(free_port)
-	start second bk-listen --wait=1h in "udp://127.0.0.1:$plain"
+	STATE_DIRECTORY=/dev/null start second bk-listen --wait=1h in "udp://127.0.0.1:$plain"
 	wait_until 60 grep -q waiting second.log
 	echo unread >"/dev/udp/127.0.0.1/$plain"
 	wait_until 60 ends_after_signal second

@@ -1,0 +1,402 @@
+/* saved_file.c - names, writes and reads the files of saved lines. */
+#include "bk-add/listen/saved_file.h"
+
+#include "base/file/dir.h"
+#include "base/file/own_file.h"
+#include "base/file/path.h"
+#include "bk-add/writer/loss/loss.h"
+#include "bk-add/writer/position/mark_hash.h"
+#include "config/opt/common.h"
+#include "connect/local.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define MAGIC "BKLINES\n"
+#define MAGIC_SIZE 8
+#define VERSION 1
+#define FLAG_SEALED 1
+#define HEADER_MAX (2 * PATH_MAX)
+#define RECORD_HEAD 28
+#define LOCAL "local:"
+
+void
+saved_owner_init(struct saved_owner *owner, const struct options *o)
+{
+	const char *unit = getenv("STATE_DIRECTORY"), *uri = bk_common.cluster;
+	char *user = bk_local_dir(), *cluster = owner->cluster;
+	size_t scheme = strlen(LOCAL), len = 0;
+
+	*owner = (struct saved_owner){.o = o};
+	if (unit != NULL && *unit == '/')
+		len = (size_t)snprintf(owner->dir, sizeof(owner->dir), "%.*s",
+		    (int)strcspn(unit, ":"), unit);
+	else if (user != NULL)
+		len = (size_t)snprintf(owner->dir, sizeof(owner->dir),
+		    "%s/listen", user);
+	if (len >= sizeof(owner->dir))
+		*owner->dir = '\0';
+	if (uri != NULL)
+		(void)snprintf(cluster, PATH_MAX, "%s", uri);
+	else if (user != NULL)
+		(void)snprintf(cluster, PATH_MAX, LOCAL "%s/store", user);
+	if (uri != NULL && strncmp(uri, LOCAL, scheme) == 0)
+		(void)bk_absolute_path(uri + scheme, cluster + scheme,
+		    PATH_MAX - scheme);
+	(void)snprintf(owner->prefix, sizeof(owner->prefix), "%016" PRIx64 ".",
+	    mark_hash(bk_text_bytes(o->target), NULL));
+	free(user);
+}
+
+/* Return the number in the name of one of the owner's files, or 0. */
+static unsigned long
+number_of(const struct saved_owner *owner, const char *name, char **rest)
+{
+	size_t len = strlen(owner->prefix);
+
+	if (strncmp(name, owner->prefix, len) != 0)
+		return (0);
+	return (strtoul(name + len, rest, 10));
+}
+
+/* A line is encrypted like an entry of a ledger that cannot exist. */
+static int64_t
+sealing_id(const struct saved_file *f)
+{
+	return (-2 - (int64_t)(f->id >> 2));
+}
+
+/* The checksum depends on the file, so that no payload can pass for a record. */
+static uint32_t
+checksum(const struct saved_file *f, const void *data, size_t len)
+{
+	return (bk_crc32c((uint32_t)f->id, data, len));
+}
+
+void
+saved_file_close(struct saved_file *f)
+{
+	if (f->fd != -1)
+		(void)close(f->fd);
+	f->fd = -1;
+	bk_buf_fini(&f->buf);
+}
+
+/* The functions below write a file. */
+
+static int
+write_buffer(struct saved_file *f, off_t offset)
+{
+	while (bk_buf_len(&f->buf) > 0) {
+		ssize_t n = pwrite(f->fd, bk_buf_head(&f->buf),
+		    bk_buf_len(&f->buf), offset);
+
+		if (n == -1)
+			return (-1);
+		bk_buf_consume(&f->buf, (size_t)n);
+		offset += n;
+	}
+	f->size = MAX(f->size, offset);
+	return (0);
+}
+
+static int
+write_header(struct saved_file *f)
+{
+	const struct saved_owner *owner = f->owner;
+	const char *texts[] = {owner->o->target,
+	    owner->instance != NULL ? owner->instance : "", owner->cluster};
+	struct bk_buf *b = &f->buf;
+	int failed;
+
+	b->start = b->end = 0;
+	failed = bk_buf_put(b, MAGIC, MAGIC_SIZE);
+	failed |= bk_buf_put_u32(b, VERSION);
+	failed |= bk_buf_put_u32(b, f->is_sealed ? FLAG_SEALED : 0);
+	failed |= bk_buf_put_u64(b, f->id);
+	failed |= bk_buf_put_u64(b, (uint64_t)f->ledger_id);
+	failed |= bk_buf_put_u64(b, f->count);
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
+		failed |= bk_buf_put_u16(b, (uint16_t)strlen(texts[i]));
+		failed |= bk_buf_put(b, texts[i], strlen(texts[i]));
+	}
+	failed |= bk_buf_put_u32(b, checksum(f, b->data, b->end));
+	return (failed != 0 ? -1 : write_buffer(f, 0));
+}
+
+int
+saved_file_create(struct saved_file *f, const struct saved_owner *owner,
+    int64_t ledger_id)
+{
+	unsigned long last = 0;
+	const char *name;
+	DIR *dir;
+
+	*f = (struct saved_file){.owner = owner,
+	    .fd = -1,
+	    .ledger_id = ledger_id,
+	    .is_sealed = owner->o->params.keyring != NULL};
+	randombytes_buf(&f->id, sizeof(f->id));
+	if (bk_dir_make_anywhere(owner->dir) == -1 ||
+	    (dir = opendir(owner->dir)) == NULL)
+		return (-1);
+	while (bk_dir_next(dir, &name) == 1)
+		last = MAX(last, number_of(owner, name, NULL));
+	(void)closedir(dir);
+	do {
+		(void)snprintf(f->path, sizeof(f->path), "%s/%s%lu", owner->dir,
+		    owner->prefix, ++last);
+		f->fd = open(f->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+		    0600);
+	} while (f->fd == -1 && errno == EEXIST);
+	return (
+	    f->fd == -1 || flock(f->fd, LOCK_EX) == -1 ? -1 : write_header(f));
+}
+
+int
+saved_file_put(struct saved_file *f, const struct saved_line *line)
+{
+	size_t len =
+	    line->payload.len + (f->is_sealed ? BK_ENCRYPT_OVERHEAD : 0);
+	uint8_t *head = bk_buf_reserve(&f->buf, RECORD_HEAD + len), *body;
+
+	if (head == NULL)
+		return (-1);
+	body = head + RECORD_HEAD;
+	if (f->is_sealed)
+		bk_encrypt_entry(f->owner->o->params.keyring, sealing_id(f),
+		    line->time_ms, line->payload, body);
+	else if (len > 0)
+		memcpy(body, line->payload.data, len);
+	bk_be64_put(head, (uint64_t)line->time_ms);
+	bk_be64_put(head + 8, (uint64_t)line->entry_id);
+	bk_be32_put(head + 16, (uint32_t)len);
+	bk_be32_put(head + 20, checksum(f, body, len));
+	bk_be32_put(head + 24, checksum(f, head, RECORD_HEAD - 4));
+	bk_buf_commit(&f->buf, RECORD_HEAD + len);
+	if (write_buffer(f, f->size) == -1)
+		return (-1);
+	f->count++;
+	return (0);
+}
+
+int
+saved_file_finish(struct saved_file *f)
+{
+	int error = 0;
+
+	if (f->fd != -1 && f->count == 0)
+		(void)unlink(f->path);
+	/* A failed write may have left a part of a record. */
+	else if (f->fd != -1 &&
+	    (ftruncate(f->fd, f->size) == -1 || write_header(f) == -1 ||
+		fsync(f->fd) == -1 ||
+		(bk_dir_sync_parent(f->path) == -1 && errno != EINVAL)))
+		error = errno;
+	saved_file_close(f);
+	errno = error;
+	return (error == 0 ? 0 : -1);
+}
+
+/* The functions below read a file. */
+
+/* Return the `len` bytes at `offset`, or NULL. */
+static const uint8_t *
+read_at(struct saved_file *f, off_t offset, size_t len)
+{
+	uint8_t *to = bk_buf_reserve(&f->buf, len + 1);
+
+	return (to != NULL && pread(f->fd, to, len, offset) == (ssize_t)len ?
+		to :
+		NULL);
+}
+
+/* Decode the record at f->offset, and move past it, or by one byte if none begins there. */
+static enum bk_status
+read_record(struct saved_file *f, struct saved_line *line)
+{
+	struct bk_keyring *keyring = f->owner->o->params.keyring;
+	const uint8_t *head = read_at(f, f->offset, RECORD_HEAD);
+	struct bk_bytes body;
+	uint32_t sum;
+
+	if (head == NULL ||
+	    bk_be32_get(head + 24) != checksum(f, head, RECORD_HEAD - 4)) {
+		f->offset++;
+		return (BK_EBADMETA);
+	}
+	line->time_ms = (int64_t)bk_be64_get(head);
+	line->entry_id = (int64_t)bk_be64_get(head + 8);
+	body.len = bk_be32_get(head + 16);
+	sum = bk_be32_get(head + 20);
+	f->offset += RECORD_HEAD + (off_t)body.len;
+	/* A plain line may be too long for a log that is now encrypted. */
+	if (body.len > BK_PAYLOAD_MAX -
+		(keyring != NULL && !f->is_sealed ? BK_ENCRYPT_OVERHEAD : 0))
+		return (BK_ETOOBIG);
+	body.data = read_at(f, f->offset - (off_t)body.len, body.len);
+	if (body.data == NULL || checksum(f, body.data, body.len) != sum)
+		return (BK_EBADMETA);
+	line->payload = body;
+	if (!f->is_sealed)
+		return (BK_OK);
+	return (keyring == NULL ? BK_ENOKEY :
+				  bk_decrypt_entry(keyring, sealing_id(f),
+				      line->time_ms, body, &line->payload));
+}
+
+bool
+saved_file_get(struct saved_file *f, struct saved_line *line)
+{
+	while (f->offset < f->size) {
+		if (read_record(f, line) == BK_OK) {
+			f->count++;
+			return (true);
+		}
+		f->is_damaged = true;
+	}
+	f->is_damaged |= f->count < f->total;
+	return (false);
+}
+
+void
+saved_file_seek(struct saved_file *f, uint64_t index)
+{
+	struct saved_line line;
+
+	f->offset = f->start;
+	f->count = 0;
+	while (f->count < index && saved_file_get(f, &line))
+		continue;
+}
+
+static bool
+next_text_is(struct bk_cursor *c, const char *text)
+{
+	struct bk_bytes found = bk_cursor_bytes(c, bk_cursor_u16(c));
+
+	return (text != NULL && found.len > 0 &&
+	    bk_bytes_equal(found, bk_text_bytes(text)));
+}
+
+/* Return NULL, or why the file cannot be used. A cluster keeps its instance id when its
+ * address changes, and its address when it is restored from a backup. */
+static const char *
+read_header(struct saved_file *f)
+{
+	size_t len = (size_t)MIN(f->size, HEADER_MAX);
+	const uint8_t *data = read_at(f, 0, len);
+	bool is_our_log, is_our_cluster;
+	struct bk_cursor c;
+	uint32_t sum;
+
+	if (data == NULL || len < MAGIC_SIZE + 4 ||
+	    memcmp(data, MAGIC, MAGIC_SIZE) != 0)
+		return ("it is not a file of bk-listen, or is unreadable");
+	bk_cursor_init(&c, data + MAGIC_SIZE, len - MAGIC_SIZE);
+	if (bk_cursor_u32(&c) > VERSION)
+		return ("it has a newer format; upgrade bk-listen");
+	f->is_sealed = (bk_cursor_u32(&c) & FLAG_SEALED) != 0;
+	f->id = bk_cursor_u64(&c);
+	f->ledger_id = (int64_t)bk_cursor_u64(&c);
+	f->total = bk_cursor_u64(&c);
+	is_our_log = next_text_is(&c, f->owner->o->target);
+	is_our_cluster = next_text_is(&c, f->owner->instance);
+	is_our_cluster |= next_text_is(&c, f->owner->cluster);
+	sum = checksum(f, data, (size_t)(c.p - data));
+	if (bk_cursor_u32(&c) != sum || c.failed)
+		return ("its header is damaged");
+	f->offset = f->start = c.p - data;
+	return (is_our_log && is_our_cluster ?
+		NULL :
+		"it belongs to another cluster or log");
+}
+
+/* Return NULL, or why the file cannot be used, or "" if another process is using it. */
+static const char *
+open_file(struct saved_file *f)
+{
+	struct saved_line line;
+	struct stat st;
+	const char *why;
+
+	f->fd = open(f->path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (f->fd == -1 || flock(f->fd, LOCK_EX | LOCK_NB) == -1 ||
+	    fstat(f->fd, &st) == -1)
+		return (errno == ENOENT || errno == EWOULDBLOCK ?
+			"" :
+			strerror(errno));
+	if (!S_ISREG(st.st_mode) || st.st_uid != geteuid())
+		return ("it is not a regular file of this user");
+	if ((f->size = st.st_size) == 0 ||
+	    bk_own_file_at(f->fd, AT_FDCWD, f->path) == 0)
+		return ("");
+	if ((why = read_header(f)) != NULL)
+		return (why);
+	if (read_record(f, &line) == BK_ENOKEY)
+		return ("it is encrypted; give its key with --seal");
+	saved_file_seek(f, 0);
+	return (NULL);
+}
+
+struct saved_file *
+saved_files_open(const struct saved_owner *owner, size_t *n)
+{
+	struct dirent **names = NULL;
+	int count = scandir(owner->dir, &names, NULL, versionsort);
+	struct saved_file *files =
+	    count > 0 ? calloc((size_t)count, sizeof(*files)) : NULL;
+
+	*n = 0;
+	for (int i = 0; i < count; i++) {
+		const char *name = names[i]->d_name, *why;
+		char *rest;
+
+		if (files != NULL && number_of(owner, name, &rest) > 0 &&
+		    *rest == '\0') {
+			struct saved_file *f = &files[*n];
+
+			*f = (struct saved_file){.owner = owner};
+			(void)snprintf(f->path, sizeof(f->path), "%s/%s",
+			    owner->dir, name);
+			if ((why = open_file(f)) == NULL)
+				++*n;
+			else
+				saved_file_close(f);
+			if (why != NULL && *why != '\0')
+				bk_log(BK_LOG_WARNING,
+				    "%s: not storing the saved lines of %s: %s",
+				    owner->o->target, f->path, why);
+		}
+		free(names[i]);
+	}
+	free(names);
+	return (files);
+}
+
+void
+saved_file_remove(struct saved_file *f)
+{
+	char kept[PATH_MAX + 8];
+
+	(void)snprintf(kept, sizeof(kept), "%s.damaged", f->path);
+	if ((f->is_damaged ? rename(f->path, kept) : unlink(f->path)) == -1)
+		bk_log(BK_LOG_WARNING,
+		    "%s: its lines are stored, but it cannot be removed: %s",
+		    f->path, strerror(errno));
+	if (f->is_damaged)
+		loss_warn(
+		    "%s: some saved lines are damaged and were not stored; "
+		    "the file is kept as %s",
+		    f->owner->o->target, kept);
+	(void)bk_dir_sync_parent(f->path);
+	saved_file_close(f);
+}
