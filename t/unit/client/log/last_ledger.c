@@ -122,6 +122,16 @@ test_journal(void)
 	bk_ledger_meta_init(&next);
 	is_int(bk_shipper_state_carry(&w.p->client, w.id, &m, &next),
 	    BK_EBADMETA, "it is refused");
+
+	tap_case(
+	    "a journal's position is carried through other writers' ledgers");
+	is_int(bk_journal_carry(&w.p->client, w.id, &m, NULL, &next), BK_OK,
+	    "an unreadable position does not stop a writer");
+	bk_ledger_meta_fini(&m);
+	bk_ledger_meta_init(&m);
+	require(bk_shipper_state_carry(&w.p->client, w.id, &next, &m));
+	ok(bk_ledger_meta_custom(&m, BK_JOURNAL_CARRIED_KEY) != NULL,
+	    "a placeholder keeps it");
 	bk_ledger_meta_fini(&next);
 	bk_ledger_meta_fini(&m);
 	sim_cluster_free(w.c);
