@@ -186,8 +186,8 @@ start_part(void *arg, struct bk_log_ranges *part)
 	p->select.part = *part;
 	p->select.source.index = log->index;
 	p->select.source.part = part->items[0].position;
-	p->select.unconfirmed_end =
-	    whole->select.unconfirmed_end && part->last_size >= 0;
+	p->select.last_end =
+	    part->last_size >= 0 ? whole->select.last_end : BK_END_CONFIRMED;
 	all->started = all->run.n;
 	start_source(p);
 }

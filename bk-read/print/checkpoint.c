@@ -5,9 +5,6 @@
  * is saved only after the consumer has read that entry from standard output.
  * The next run may therefore repeat entries, but it skips none. To achieve
  * this, each position is queued with the output offset at which its entry ends.
- *
- * There is one exception: if the consumer stops reading, checkpoint_finish()
- * may save a position beyond the unread entries.
  */
 #include "bk-read/print/checkpoint.h"
 
@@ -171,7 +168,7 @@ is_stalled(struct checkpoint *c)
 }
 
 /* If standard output feeds a shell pipeline, waits indefinitely for the output
- * to be read. Otherwise gives up once nothing has been read for STALL_LIMIT.
+ * to be read. Otherwise fails once nothing has been read for STALL_LIMIT.
  * That avoids a deadlock with a parent process that reads the pipe only after
  * bk-read has exited. */
 int
@@ -193,11 +190,11 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 			    source);
 		} else if (stalled) {
 			bk_log(BK_LOG_ERROR,
-			    "%s: standard output is not being read; moving "
-			    "cursor %s past the entries still buffered there, "
-			    "so the next run will skip them",
+			    "%s: standard output is not being read, so cursor "
+			    "%s stays before the unread entries; read the "
+			    "output while bk-read runs, or send it to a file",
 			    source, run->o->cursor);
-			prune(c, output_written(c->out));
+			run_record_status(run, EX_TEMPFAIL);
 			break;
 		}
 		(void)bk_sleep(run->s->env,

@@ -25,7 +25,8 @@ parts_split_off(struct selection *s, struct bk_log_ranges *p, size_t first)
 		if (!bk_ranges_split(p, i, &part))
 			return (BK_ENOMEM);
 		s->start_part(s->start_part_arg, &part);
-		s->walk->expects_all = s->unconfirmed_end = false;
+		s->walk->expects_all = false;
+		s->last_end = BK_END_CONFIRMED;
 		while (p->end > first + 1 &&
 		    p->items[p->end - 1].age != BK_AGE_MAY_MATCH)
 			p->end--;

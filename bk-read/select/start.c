@@ -356,8 +356,7 @@ find_start(struct selection *s, struct bk_log_ranges *p,
 
 	*b = (struct start){0};
 	if (!s->o->follow)
-		bk_ranges_find_end(p,
-		    s->o->verify ? NULL : &s->unconfirmed_end);
+		bk_ranges_find_end(p, s->o->verify ? NULL : &s->last_end);
 	if (resumes && at->kind != CURSOR_ORIGIN)
 		s->window.since = INT64_MIN;
 	if ((status = search_ledgers(s, p)) != BK_OK)

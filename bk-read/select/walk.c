@@ -94,11 +94,16 @@ report_deleted(void *arg)
 static void
 report_unconfirmed_end(const struct selection *s)
 {
+	const bool is_abandoned = s->last_end == BK_END_ABANDONED;
+
 	bk_log(BK_LOG_ERROR,
 	    "%s: the end of ledger %" PRId64 " is unconfirmed, so acknowledged "
-	    "entries may have been omitted; if its writer has crashed, read "
-	    "with --recover",
-	    s->source.name, s->walk->ledger_id);
+	    "entries may have been omitted; %s read with --recover",
+	    s->source.name, s->walk->ledger_id,
+	    is_abandoned ? "its writer has ended, so" :
+			   "if its writer has crashed,");
+	if (is_abandoned && s->run->status == EX_OK)
+		run_record_status(s->run, EX_TEMPFAIL);
 }
 
 /* Handles the deletion of the named log: waits until a new log with the same
@@ -304,7 +309,7 @@ report_end(const struct pass *pass, int64_t limit)
 			report_lost_end(&s->reading);
 		report_restored_end(&s->reading);
 	}
-	if (!s->run->stop && s->unconfirmed_end &&
+	if (!s->run->stop && s->last_end != BK_END_CONFIRMED &&
 	    pass->loop.at.ledger + 1 == p->n && limit >= p->last_size)
 		report_unconfirmed_end(s);
 }

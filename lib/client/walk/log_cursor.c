@@ -33,7 +33,7 @@ struct bk_log_cursor {
 	/* The ledgers that existed at the start. They are listed only for a cursor that
 	 * selects its entries by time or count. */
 	struct bk_log_ranges ranges;
-	bool unconfirmed_end; /* see bk_ranges_find_end() */
+	enum bk_ledger_end last_end; /* see bk_ranges_find_end() */
 	/* The ledgers before this position are queued to be opened in advance. */
 	uint64_t expected_end;
 	char name[BK_NAME_MAX + 1];
@@ -213,8 +213,12 @@ read_to_end(struct bk_log_cursor *c)
 	struct bk_entry_span span;
 	enum bk_status status = BK_OK;
 
-	if (w->follow == BK_FOLLOW_NONE && !c->unconfirmed)
-		status = bk_walk_confirm_end(w, &c->unconfirmed);
+	if (w->follow == BK_FOLLOW_NONE && !c->unconfirmed) {
+		enum bk_ledger_end end;
+
+		status = bk_walk_confirm_end(w, &end);
+		c->unconfirmed = end != BK_END_CONFIRMED;
+	}
 	if (status == BK_OK && c->ranges.since != INT64_MIN &&
 	    (status = bk_ranges_search(&c->ranges, c->loop.at.ledger, w->next,
 		 &span)) == BK_OK)
@@ -273,7 +277,7 @@ on_opening(void *arg, struct bk_named_log_ledger ledger)
 	struct bk_log_cursor *c = arg;
 
 	c->at_end = bk_log_loop_has_fixed_end(&c->loop);
-	c->unconfirmed = c->at_end && c->unconfirmed_end;
+	c->unconfirmed = c->at_end && c->last_end != BK_END_CONFIRMED;
 	if (c->walk.chain != NULL && ledger.position >= c->expected_end)
 		expect_page(c, ledger);
 }
@@ -320,7 +324,7 @@ find_start(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 	struct bk_named_log_ledger ledger = {0};
 	enum bk_status status;
 	uint64_t count = 1;
-	bool unconfirmed;
+	enum bk_ledger_end end;
 
 	if (p->start == BK_START_POSITION) {
 		status = bk_walk_locate(w, p->from, &ledger);
@@ -339,7 +343,7 @@ find_start(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 		BK_OK &&
 	    (status = bk_walk_open_ledger(w, ledger.ledger_id)) == BK_OK &&
 	    (status = bk_walk_complete(w)) == BK_OK &&
-	    (status = bk_walk_confirm_end(w, &unconfirmed)) == BK_OK)
+	    (status = bk_walk_confirm_end(w, &end)) == BK_OK)
 		c->loop.at.entry = bk_reader_lac(w->reader) + 1;
 	bk_walk_close_ledger(w);
 	return (status == BK_ENOLEDGER && w->chain != NULL ? BK_OK : status);
@@ -358,7 +362,7 @@ select_entries(struct bk_log_cursor *c, const struct bk_log_cursor_params *p)
 		return (BK_OK);
 	if ((status = bk_ranges_list(r)) != BK_OK || r->n == 0)
 		return (status);
-	bk_ranges_find_end(r, &c->unconfirmed_end);
+	bk_ranges_find_end(r, &c->last_end);
 	status = bk_ranges_narrow(r, follows);
 	if (status == BK_OK &&
 	    (p->start == BK_START_LAST || p->start == BK_START_OLDEST)) {

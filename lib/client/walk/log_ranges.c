@@ -95,7 +95,7 @@ bk_ranges_expect(const struct bk_log_ranges *p, size_t first, size_t end,
 }
 
 void
-bk_ranges_find_end(struct bk_log_ranges *p, bool *unconfirmed)
+bk_ranges_find_end(struct bk_log_ranges *p, enum bk_ledger_end *end)
 {
 	struct bk_walk *w = p->walk;
 	enum bk_status status;
@@ -105,9 +105,9 @@ bk_ranges_find_end(struct bk_log_ranges *p, bool *unconfirmed)
 	if (p->n == 0)
 		return;
 	status = bk_walk_open_ledger(w, p->items[p->n - 1].ledger_id);
-	if (status == BK_OK && unconfirmed != NULL &&
+	if (status == BK_OK && end != NULL &&
 	    !bk_is_restored_open(bk_reader_meta(w->reader)))
-		status = bk_walk_confirm_end(w, unconfirmed);
+		status = bk_walk_confirm_end(w, end);
 	if (status == BK_OK)
 		status = bk_walk_last(w, &last);
 	is_partial = status == BK_OK && bk_reader_is_partial(w->reader);

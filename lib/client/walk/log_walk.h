@@ -157,14 +157,21 @@ enum bk_status bk_walk_check_key(struct bk_walk *w);
 /* Find the last entry that may be read now. After an error, *last is the last
  * entry known to exist. */
 enum bk_status bk_walk_last(struct bk_walk *w, int64_t *last);
+
+enum bk_ledger_end {
+	/* All entries are confirmed, or the writer is known to be running. */
+	BK_END_CONFIRMED,
+	BK_END_UNCONFIRMED, /* The writer may still confirm the last entries. */
+	BK_END_ABANDONED,   /* The writer has died without confirming them. */
+};
+
 /*
  * Give the writer up to two seconds to confirm the entries that the bookies had
- * when the ledger was opened. Set *unconfirmed if some stay unconfirmed and the
- * writer is not known to be running. Such entries may have been acknowledged,
- * and only a recovery can decide that. After an error the ledger is closed as
- * by bk_walk_close_ledger().
+ * when the ledger was opened. Those that stay unconfirmed may have been
+ * acknowledged, and only a recovery can decide that. After an error the ledger
+ * is closed as by bk_walk_close_ledger().
  */
-enum bk_status bk_walk_confirm_end(struct bk_walk *w, bool *unconfirmed);
+enum bk_status bk_walk_confirm_end(struct bk_walk *w, enum bk_ledger_end *end);
 /* Return whether a recovery closed the ledger without finding its true end, so
  * that later entries may have been lost. */
 bool bk_walk_end_is_lost(const struct bk_walk *w);

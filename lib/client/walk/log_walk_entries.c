@@ -148,28 +148,32 @@ await_confirmation(struct bk_walk *w, int64_t entry)
 }
 
 enum bk_status
-bk_walk_confirm_end(struct bk_walk *w, bool *unconfirmed)
+bk_walk_confirm_end(struct bk_walk *w, enum bk_ledger_end *end)
 {
 	int64_t last = bk_reader_last_stored(w->reader);
 	enum bk_status status = BK_OK;
+	enum writer_state writer;
 
-	*unconfirmed = false;
+	*end = BK_END_CONFIRMED;
 	if (w->unconfirmed || is_confirmed(w, last))
 		return (BK_OK);
-	if (judge_writer(w) != WRITER_GONE)
+	if ((writer = judge_writer(w)) != WRITER_GONE)
 		status = await_confirmation(w, last);
 	if (status == BK_OK && is_confirmed(w, last))
 		return (BK_OK);
+	if (status == BK_OK && writer != WRITER_GONE)
+		writer = judge_writer(w);
 	/* The owner of the lock may be a successor that recovers the ledger. */
-	if (status == BK_OK &&
-	    bk_reader_meta(w->reader)->state == BK_LEDGER_OPEN &&
-	    judge_writer(w) == WRITER_RUNNING)
+	if (status == BK_OK && writer == WRITER_RUNNING &&
+	    bk_reader_meta(w->reader)->state == BK_LEDGER_OPEN)
 		return (BK_OK);
 	/* The writer may have closed the ledger just before it ended. */
 	bk_walk_close_ledger(w);
 	if (status == BK_OK &&
-	    (status = bk_walk_open_ledger(w, w->ledger_id)) == BK_OK)
-		*unconfirmed = !is_confirmed(w, last);
+	    (status = bk_walk_open_ledger(w, w->ledger_id)) == BK_OK &&
+	    !is_confirmed(w, last))
+		*end = writer == WRITER_GONE ? BK_END_ABANDONED :
+					       BK_END_UNCONFIRMED;
 	return (status);
 }
 

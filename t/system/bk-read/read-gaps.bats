@@ -117,14 +117,14 @@ ledger() {
 	[ "$(bk-read --cursor cursor log)" = $'4\n5' ]
 }
 
-@test "bk-read exits if its parent waits for that before reading the pipe" {
+@test "a cursor stays before the entries that a waiting parent has not read" {
 	seq 5 | add
 	piped_reader --cursor cursor "$(ledger 1)"
 	await reader
-	[ "$status" -eq 0 ]
+	[ "$status" -eq 75 ]
 	[ "$(cat got - <&7)" = "$(seq 5; seq 5)" ]
 	grep -q 'log: standard output is not being read' reader.log
-	prints_nothing bk-read --cursor cursor "$(ledger 1)" log
+	[ "$(bk-read --cursor cursor "$(ledger 1)" log)" = "$(seq 2 5; seq 5)" ]
 }
 
 @test "entries left unread in a socket are printed by the next run" {

@@ -121,7 +121,7 @@ store_unconfirmed() {
 	store_unconfirmed "$id" 1
 	for options in log "$id" '-q -n 1 log' "--from $position log"; do
 		# shellcheck disable=SC2086 # options are split into words
-		run -0 --separate-stderr bk-read $options
+		run -75 --separate-stderr bk-read $options
 		[ "$output" = a ]
 		[[ $stderr = *"ledger $id is unconfirmed"*--recover ]]
 	done
