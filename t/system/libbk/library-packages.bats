@@ -143,10 +143,28 @@ has_hundred() {
 	for name in return asyncio; do await_step "$name" ready; done
 	suspend_process b1 b2 b3
 	for name in return asyncio; do
-		finish_scenario "$name"
+		resume_scenario "$name"
+		await "$name"
+		[ "$status" -eq 120 ]
 		grep "^bk: $name: abandoned 100 submitted entries" "$name.log"
 	done
 	grep 'the setting timeout' return.log
+}
+
+@test "the exit status of Python shows abandoned entries, unless an error has" {
+	local way ways=(return:120 garbage:120 exit:120 fork:1 spawn:120 close:0 block:0)
+	single_copy_cluster
+	for way in "${ways[@]%:*}"; do
+		start_scenario "$way" python3 "$bindings/exits.py" abandon "$way"
+		await_step "$way" ready
+	done
+	suspend_process b1
+	for way in "${ways[@]%:*}"; do resume_scenario "$way"; done
+	for way in "${ways[@]}"; do
+		await "${way%:*}"
+		[ "$status" -eq "${way#*:}" ] || fail "$way: $status"
+		grep 'abandoned 100 submitted entries' "${way%:*}.log"
+	done
 }
 
 @test "an interrupted read in Python skips neither an entry nor a gap" {

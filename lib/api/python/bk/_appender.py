@@ -98,12 +98,12 @@ class Appender(Handle):
     def _drain(self, deadline: float) -> bool:
         return self._await_last(deadline) != AgainError.result
 
-    def _report_abandoned(self) -> None:
+    def _report_abandoned(self) -> bool:
         with self._releasing:
             submitted, durable = self._tickets()
             count = submitted - durable
             if count <= len(self._failed_appends) or self._is_reported:
-                return
+                return False
             cause = "the wait was interrupted"
             if self._await_last(0) not in (0, AgainError.result):
                 cause = libbk.bk_error().decode(errors="replace").split("; the entry")[0]
@@ -111,6 +111,7 @@ class Appender(Handle):
                    f"{'entry' if count == 1 else 'entries'} that may not be stored: "
                    f"{cause.removeprefix(self._destination + ': ')}")
             self._is_reported = True
+            return True
 
 
 class LedgerAppender(Appender):

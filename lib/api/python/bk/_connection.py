@@ -67,11 +67,12 @@ class Connection(Handle):
     _get_descriptor = libbk.bk_publish_fd
     _unconfirmed = 0  # The messages of bk.aio whose outcome no caller has received.
 
-    def _report_abandoned(self) -> None:
+    def _report_abandoned(self) -> bool:
         count, self._unconfirmed = self._unconfirmed, 0
         if count > 0:
             report(f"abandoned {count} {'message' if count == 1 else 'messages'} "
                    "that may not be stored: publish() was cancelled")
+        return count > 0
 
     def _call(self, name: str, *arguments: object) -> None:
         function: Callable[..., int] = getattr(libbk, name)

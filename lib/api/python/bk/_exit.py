@@ -13,6 +13,7 @@ from . import _greenlets, _handle, _native, _services
 from ._calls import FOREVER, Task
 from ._diagnostics import forwarder
 from ._grace import ctrl_c_ends_program, grace, is_ctrl_c
+from ._status import fail_exit
 from ._terminate import is_daemonic
 
 
@@ -39,7 +40,7 @@ class Exit:
     def drain_all(self) -> None:
         for handle in _handle.open_handles():
             handle._drain(self.deadline)
-            handle._report_abandoned()
+            handle._abandon_entries(is_silent=True)
 
     def close_all(self) -> None:
         # A daemonic child often gets SIGTERM while it exits. If the child's own handler
@@ -59,6 +60,8 @@ class Exit:
         forwarder.flush()
         if _handle.open_handles():  # A logging handler has opened them.
             _handle.close_all(grace.deadline())
+        if _native.process.has_abandoned:
+            fail_exit()
 
     def end_child(self, is_late: bool = False) -> None:
         """End a child of multiprocessing, which calls os._exit() after its threads."""
@@ -153,6 +156,7 @@ def forget_parent() -> None:
         return
     current.clear()
     _native.process.is_exiting = _native.process.is_terminating = False
+    _native.process.has_abandoned = False
     _handle.forget_all()
     _services.forget_all()
 

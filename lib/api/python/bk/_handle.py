@@ -186,8 +186,9 @@ class Handle:
         """Wait until all submitted entries have an outcome. Return whether they do."""
         return True
 
-    def _report_abandoned(self) -> None:
-        """Tell the user about the submitted entries that are not durable."""
+    def _report_abandoned(self) -> bool:
+        """Report the submitted entries that are not durable, if any are unreported."""
+        return False
 
     def _report_failed_close(self, error: Error) -> None:
         """Tell the user what an error that is not raised means for the data."""
@@ -226,8 +227,12 @@ class Handle:
     def _forget_memory(self) -> None:
         """Drop all pointers to memory that is freed together with the handle."""
 
-    def _close(self, deadline: float = FOREVER, began: float | None = None) -> None:
-        """Close the handle by the deadline. The setting `timeout` counts from `began`."""
+    def _close(self, deadline: float = FOREVER, began: float | None = None,
+               is_silent: bool = False) -> None:
+        """Close the handle by the deadline. The setting `timeout` counts from `began`.
+
+        If `is_silent`, no exception will tell the program about abandoned entries.
+        """
         if not self._pointer:
             return
         interrupter = Interrupter(began)
@@ -239,18 +244,22 @@ class Handle:
         except BaseException as error:
             if is_cancellation(error) and Task(self._close_quietly).start():
                 raise
-            self._report_abandoned()
+            self._abandon_entries(is_silent)
             interrupter.interrupt()
             with contextlib.suppress(Error):
                 interrupter.run(release)
             raise
-        self._report_abandoned()
+        self._abandon_entries(is_silent)
         interrupter.run_aside(release, deadline, outlives_greenlet=True)
 
-    def _close_quietly(self, deadline: float = FOREVER,
-                       began: float | None = None) -> None:
+    def _abandon_entries(self, is_silent: bool) -> None:
+        if self._report_abandoned() and is_silent:
+            process.has_abandoned = True
+
+    def _close_quietly(self, deadline: float = FOREVER, began: float | None = None,
+                       is_silent: bool = True) -> None:
         try:
-            self._close(deadline, began)
+            self._close(deadline, began, is_silent)
         except Error as error:
             self._report_failed_close(error)
         grace.finish(deadline)
@@ -293,7 +302,8 @@ class Handle:
         elif is_ctrl_c(error):
             self._close_quietly(grace.deadline())
         elif issubclass(kind, Exception | SystemExit):
-            self._close_quietly()  # The first error says more.
+            # The first error says more.
+            self._close_quietly(is_silent=not issubclass(kind, Error))
         else:  # A task, a greenlet or a generator was cancelled.
             self._discard()
 

@@ -127,6 +127,36 @@ def end_by(way: str, timeout: str = "1h") -> None:
             asyncio_ctrl_c(appenders[way])
 
 
+def abandon(way: str) -> None:
+    """Submit entries during an outage that outlasts the timeout."""
+    import bk
+
+    if way in ("fork", "spawn"):
+        context: Any = multiprocessing.get_context(way)
+        ready, resumed = context.Event(), context.Event()
+        child = context.Process(target=abandon_in_child, args=(way, ready, resumed))
+        child.start()
+        ready.wait()
+        pause_at("ready")
+        resumed.set()
+        child.join()
+        sys.exit(child.exitcode)
+    end_by(way, "5s")
+    with contextlib.suppress(bk.Error):
+        if way == "close":
+            appenders[way].close()
+        elif way == "block":
+            with appenders[way] as log:
+                log.flush()
+
+
+def abandon_in_child(name: str, ready: Any, resumed: Any) -> None:
+    open_log(name, "5s")
+    ready.set()
+    resumed.wait()
+    submit(name)
+
+
 def asyncio_ctrl_c(log: Any) -> None:
     import asyncio
 
