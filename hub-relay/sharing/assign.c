@@ -6,6 +6,7 @@
 #include "hub-relay/sharing/sharing_impl.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
 #define TURN_MAX 64 /* most jobs that a worker takes from one queue in a row */
 /* The search for the fewest tries covers this many queues of a pool, in turn. */
@@ -30,8 +31,17 @@ queue_hold(struct queue *q, struct job *j, struct worker *w, int64_t now_ms)
 }
 
 static void
-send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
+hold_new(struct queue *q, struct job *j, size_t size, struct worker *w,
     int64_t now_ms)
+{
+	assert(j->load == NULL && w->load.count < w->credit);
+	j->size = (uint32_t)size;
+	queue_hold(q, j, w, now_ms);
+}
+
+/* Send a worker the job that it holds. */
+static void
+send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w)
 {
 	struct bk_bytes topic = topics_name(q->source.topics, q->jobs->topic);
 	struct bk_bytes name =
@@ -40,11 +50,8 @@ send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
 	const size_t start = bk_buf_len(out);
 	int encoded;
 
-	assert(j->load == NULL && w->load.count < w->credit);
-	assert(!q->is_paused);
-	j->size = (uint32_t)body.len;
+	assert(j->load == &w->load && !q->is_paused);
 	j->deliveries++;
-	queue_hold(q, j, w, now_ms);
 	if (j->tries > 0 || j->suspect) {
 		struct bk_hub_response r =
 		    attachment_job_delivery(q->attachment, j, body,
@@ -59,6 +66,73 @@ send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w,
 		client_flush_messages(w->client, start);
 	else
 		client_end(w->client, "out of memory");
+}
+
+void
+queue_revoke_fetch(struct queue *q, const struct worker *w)
+{
+	struct fetch *f = q->fetch;
+	struct job *j;
+
+	if (f == NULL || f->worker == NULL || (w != NULL && f->worker != w))
+		return;
+	j = jobs_find(q->jobs, f->lookup.id);
+	if (j != NULL && j->load == &f->worker->load) {
+		job_set_state(q->jobs, j, JOB_OPEN);
+		queue_expect(q, 0);
+	}
+	f->worker = NULL;
+}
+
+void
+queue_free_fetch(struct queue *q)
+{
+	if (q->fetch != NULL)
+		lookup_fini(&q->fetch->lookup);
+	free(q->fetch);
+	q->fetch = NULL;
+}
+
+/* A job that cannot be sent is left to a sweep, which also reports a lost message. */
+static void
+on_fetched(struct lookup *l, enum bk_status status)
+{
+	struct fetch *f = l->arg;
+	struct queue *q = f->queue;
+	struct worker *w = f->worker;
+	struct job *j = jobs_find(q->jobs, l->id);
+	const bool is_wanted = w != NULL && j != NULL && j->load == &w->load &&
+	    !q->is_paused && client_out(w->client) != NULL;
+	struct record m;
+
+	if (is_wanted && status == BK_OK && lookup_next(l, &m) && m.id == l->id)
+		send_job(q, j, m.body, w);
+	else
+		queue_revoke_fetch(q, NULL);
+	queue_free_fetch(q);
+	if (w != NULL)
+		worker_resume(w->client);
+	queue_offer(q);
+}
+
+/* Start to read the message of a job that a worker holds. */
+static void
+fetch_job(struct queue *q, const struct job *j, struct worker *w)
+{
+	struct fetch *f = q->fetch = malloc(sizeof(*f));
+
+	if (f != NULL)
+		*f = (struct fetch){.lookup = {.log = q->lookup.log,
+					.index = q->lookup.index,
+					.topic = q->lookup.topic,
+					.done = on_fetched,
+					.arg = f},
+		    .queue = q,
+		    .worker = w};
+	if (f == NULL || lookup_start(&f->lookup, j->id) == -1) {
+		queue_free_fetch(q);
+		client_end(w->client, "out of memory");
+	}
 }
 
 static uint32_t
@@ -109,6 +183,8 @@ choose(struct queue *q, const struct worker *w, int64_t now_ms)
 	struct candidate c = {.queue = q};
 	uint32_t tries;
 
+	if (q->fetch != NULL)
+		return (c);
 	search(&c, fresh_first ? &q->fresh : &q->again, w, now_ms);
 	search(&c, fresh_first ? &q->again : &q->fresh, w, now_ms);
 	if (is_best(&c, w) || !bk_hub_choice_is_narrow(w->choice))
@@ -126,9 +202,13 @@ static void
 send_candidate(const struct candidate *c, struct worker *w, int64_t now_ms)
 {
 	struct queue *q = c->queue;
+	const struct message *m = c->message;
 
-	send_job(q, c->job,
-	    (struct bk_bytes){c->message->encoded, c->message->len}, w, now_ms);
+	hold_new(q, c->job, m->len, w, now_ms);
+	if (m->is_stub)
+		fetch_job(q, c->job, w);
+	else
+		send_job(q, c->job, (struct bk_bytes){m->encoded, m->len}, w);
 	queue_unload(q, c->list, c->message);
 	q->fresh_next = c->list == &q->again;
 }
@@ -166,15 +246,17 @@ queue_offer(struct queue *q)
 void
 queue_offer_fresh(struct queue *q, struct job *j, struct bk_bytes body)
 {
-	bool is_next = q->fresh_bytes == 0 && j->id <= queue_last_place(q);
+	bool is_next = q->fresh_bytes == 0 && q->fetch == NULL &&
+	    j->id <= queue_last_place(q);
 
 	for (size_t i = 0; is_next && i < q->pool->group.n; i++) {
 		struct worker *w = next_worker(q->pool);
 
 		if (worker_can_accept(w) &&
 		    bk_hub_choice_allows(w->choice, 0)) {
-			send_job(q, j, body, w,
+			hold_new(q, j, body.len, w,
 			    attachment_clock(q->attachment));
+			send_job(q, j, body, w);
 			return;
 		}
 	}
@@ -206,7 +288,9 @@ compare_queues(struct pool *p, const struct worker *w, struct queue **best,
 	}
 }
 
-bool
+/* Assign a worker the job with the fewest tries from all of its queues. Return true if it
+ * got one. */
+static bool
 queues_serve_fewest(struct worker *w)
 {
 	uint32_t tries = UINT32_MAX;
@@ -226,7 +310,8 @@ queues_serve_fewest(struct worker *w)
 	return (assigned);
 }
 
-bool
+/* Assign the jobs of a pool's queues to a worker. Return true if it got any. */
+static bool
 queues_serve(struct pool *p, struct worker *w)
 {
 	for (size_t left = p->nready; left > 0 && worker_can_accept(w);
@@ -242,4 +327,20 @@ queues_serve(struct pool *p, struct worker *w)
 			return (true);
 	}
 	return (false);
+}
+
+void
+worker_resume(struct client *c)
+{
+	struct worker *w = worker_of(c);
+
+	if (w != NULL && w->choice.fewest_tries) {
+		while (queues_serve_fewest(w))
+			continue;
+		return;
+	}
+	for (size_t idle = 0; w != NULL && idle < w->npools;) {
+		w->turn = (w->turn + 1) % w->npools;
+		idle = queues_serve(w->pools[w->turn], w) ? 0 : idle + 1;
+	}
 }

@@ -38,13 +38,15 @@ worker_can_accept(const struct worker *w)
 
 /* Return true if a job that has failed in the worker `w` waits for another. It does not
  * wait for one that keeps failing, because that worker may never choose it. A job that
- * chose its delay only prefers a worker that is free. */
+ * chose its delay only prefers a worker that is free. So does a job in a topic with a
+ * limit, because its successors wait with it. */
 static bool
 avoids(const struct queue *q, const struct job *j, const struct worker *w,
     int64_t now_ms)
 {
+	const bool is_urgent = j->postponed || q->per_topic != 0;
 	int64_t patience =
-	    j->postponed ? 0 : (int64_t)MAX(w->failures, 1) * PATIENCE_MS;
+	    is_urgent ? 0 : (int64_t)MAX(w->failures, 1) * PATIENCE_MS;
 
 	if ((j->failed_in & job_bit(w->id)) == 0)
 		return (false);

@@ -3,7 +3,8 @@
  *
  * A job is in memory ("loaded") only until a worker takes it. If it comes back,
  * it is read from the log again when it is due, so a job that waits for a retry
- * costs only its struct job.
+ * costs only its struct job. When memory is short, a loaded job has only a stub,
+ * which keeps its turn.
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
@@ -19,6 +20,10 @@
 #define LOADED_MAX ((size_t)256 * 1024)
 #define LOADED_MIN ((size_t)2048)
 #define LOADED_ALL ((size_t)32 << 20)
+/* A message becomes a stub beyond LOADED_ALL, or beyond this limit if it has at most
+ * LOADED_MIN bytes. Large messages thus leave memory for the small ones, which cost the
+ * most reads. */
+#define LOADED_SMALL_ALL ((size_t)48 << 20)
 /* The pause between two sweeps is at least 1 ms for this many jobs. */
 #define SWEEP_JOBS_PER_MS 4096
 /* Two reloads are this far apart, and again as far for each RELOAD_JOBS jobs. */
@@ -58,10 +63,10 @@ void
 queue_unload(struct queue *q, struct messages *list, struct message *m)
 {
 	assert(*bytes_of(q, list) >= sizeof(*m) + m->len);
-	assert(q->source.hub->loaded_bytes >= *bytes_of(q, list));
+	assert(q->source.hub->loaded_bytes >= message_memory(m));
 	STAILQ_REMOVE(list, m, message, next);
 	*bytes_of(q, list) -= sizeof(*m) + m->len;
-	q->source.hub->loaded_bytes -= sizeof(*m) + m->len;
+	q->source.hub->loaded_bytes -= message_memory(m);
 	free(m);
 }
 
@@ -135,7 +140,9 @@ void
 queue_load(struct queue *q, struct messages *list, struct job *j,
     struct bk_bytes body)
 {
-	struct message *m = malloc(sizeof(*m) + body.len);
+	const bool is_stub = q->source.hub->loaded_bytes >=
+	    (body.len > LOADED_MIN ? LOADED_ALL : LOADED_SMALL_ALL);
+	struct message *m = malloc(sizeof(*m) + (is_stub ? 0 : body.len));
 
 	assert(job_is_waiting(j));
 	if (m == NULL) {
@@ -143,11 +150,12 @@ queue_load(struct queue *q, struct messages *list, struct job *j,
 		    attachment_clock(q->attachment) + READ_RETRY_MS);
 		return;
 	}
-	*m = (struct message){.id = j->id, .len = body.len};
-	memcpy(m->encoded, body.data, body.len);
+	*m = (struct message){.id = j->id, .len = body.len, .is_stub = is_stub};
+	if (!is_stub)
+		memcpy(m->encoded, body.data, body.len);
 	STAILQ_INSERT_TAIL(list, m, next);
 	*bytes_of(q, list) += sizeof(*m) + m->len;
-	q->source.hub->loaded_bytes += sizeof(*m) + m->len;
+	q->source.hub->loaded_bytes += message_memory(m);
 	job_set_state(q->jobs, j, JOB_LOADED);
 	if (!q->is_ready)
 		queue_set_ready(q, true);

@@ -244,19 +244,3 @@ worker_set_credit(struct client *c, uint64_t credit)
 		w->credit = (uint32_t)MIN(credit, UINT32_MAX);
 	worker_resume(c);
 }
-
-void
-worker_resume(struct client *c)
-{
-	struct worker *w = worker_of(c);
-
-	if (w != NULL && w->choice.fewest_tries) {
-		while (queues_serve_fewest(w))
-			continue;
-		return;
-	}
-	for (size_t idle = 0; w != NULL && idle < w->npools;) {
-		w->turn = (w->turn + 1) % w->npools;
-		idle = queues_serve(w->pools[w->turn], w) ? 0 : idle + 1;
-	}
-}

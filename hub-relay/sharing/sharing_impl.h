@@ -51,9 +51,26 @@ struct message {
 	STAILQ_ENTRY(message) next;
 	uint64_t id;
 	size_t len;
+	/* Memory was short, so `encoded` is empty. The message is read from the log
+	 * again once its job has a worker. */
+	bool is_stub;
 	uint8_t encoded[];
 };
 STAILQ_HEAD(messages, message);
+
+/* Return the bytes that a message adds to the hub's `loaded_bytes`. */
+static inline size_t
+message_memory(const struct message *m)
+{
+	return (sizeof(*m) + (m->is_stub ? 0 : m->len));
+}
+
+/* The read of a stub's message, whose job is already assigned. */
+struct fetch {
+	struct lookup lookup;
+	struct queue *queue;
+	struct worker *worker; /* NULL if the job was taken back */
+};
 
 /* A shared subscription that is not idle. It lasts as long as its
  * attachment. */
@@ -85,6 +102,8 @@ struct queue {
 	struct bk_timer *timer;
 	struct lookup lookup;
 	bool loading; /* `lookup` is running */
+	/* To keep the jobs in order, the queue assigns none while this is not NULL. */
+	struct fetch *fetch;
 };
 
 static inline struct worker *
@@ -167,11 +186,9 @@ void queue_hold(struct queue *q, struct job *j, struct worker *w,
 void queue_offer(struct queue *q);
 /* Assign a job that has just come from the attachment, or else load it. */
 void queue_offer_fresh(struct queue *q, struct job *j, struct bk_bytes body);
-/* Assign the jobs of a pool's queues to a worker. Return true if it got any. */
-bool queues_serve(struct pool *p, struct worker *w);
-/* Assign a worker the job with the fewest tries from all of its queues. Return true if it
- * got one. */
-bool queues_serve_fewest(struct worker *w);
+/* If a queue is fetching a job for `w`, or for any worker if `w` is NULL, take it back. */
+void queue_revoke_fetch(struct queue *q, const struct worker *w);
+void queue_free_fetch(struct queue *q);
 
 /* queue.c */
 

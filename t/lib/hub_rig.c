@@ -121,6 +121,7 @@ rig_begin(struct rig *r, struct sim_cluster *c, const char *id)
 	r->runtime->client = r->process->client;
 	r->runtime->client.tree = &r->runtime->tree;
 	r->hub.runtime = r->runtime;
+	r->hub.loaded_bytes = r->loaded_elsewhere;
 	r->hub.observer = &replication_observer;
 	(void)strlcpy(r->hub.region.name,
 	    r->region != NULL ? r->region : "here", sizeof(r->hub.region.name));

@@ -46,6 +46,8 @@ struct rig {
 	uint32_t number;
 	/* Set by the test: the region name, or NULL for the name "here". */
 	const char *region;
+	/* Set by the test: the bytes of waiting jobs that other shards have loaded. */
+	size_t loaded_elsewhere;
 	enum bk_status why;
 };
 

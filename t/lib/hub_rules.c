@@ -310,6 +310,17 @@ bytes_of(const struct messages *list)
 	return (bytes);
 }
 
+static size_t
+memory_of(const struct messages *list)
+{
+	const struct message *m;
+	size_t bytes = 0;
+
+	STAILQ_FOREACH(m, list, next)
+		bytes += message_memory(m);
+	return (bytes);
+}
+
 static bool
 has_message(const struct messages *list, uint64_t id)
 {
@@ -413,7 +424,8 @@ check_sharing(struct review *r)
 	LIST_FOREACH(l, &topics_jobs(r->shard->topics)->lists, next)
 		if (l->queue != NULL) {
 			check_queue(r, l->queue);
-			bytes += l->queue->fresh_bytes + l->queue->again_bytes;
+			bytes += memory_of(&l->queue->fresh) +
+			    memory_of(&l->queue->again);
 		}
 	r->loaded_bytes = bytes;
 }
@@ -577,7 +589,8 @@ rig_check_rules(const struct rig *rig)
 	check_shard(&r);
 	require(&r, r.catchups == rig->hub.catchups,
 	    "`catchups` counts the read positions");
-	require(&r, r.loaded_bytes == rig->hub.loaded_bytes,
+	require(&r,
+	    r.loaded_bytes + rig->loaded_elsewhere == rig->hub.loaded_bytes,
 	    "`loaded_bytes` is the sum over all queues");
 	if (r.broken != NULL)
 		sim_fail(rig->c, "hub %s broke a rule: %s", rig->hub.id,

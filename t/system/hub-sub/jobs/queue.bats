@@ -394,6 +394,29 @@ hub_uses_under() {
 }
 
 # bats test_tags=slow
+@test "the hub does not keep a message of every waiting topic in memory" {
+	local limit=$(((64 + 100) * 1024)) job
+	# The sanitizers keep freed memory.
+	[[ $build != */san ]] || limit=$((4 << 20))
+	peak_is_low() { [ "$(awk '/^VmHWM/ { print $2 }' "/proc/${pid[h1]}/status")" -lt "$limit" ]; }
+	minimal_region
+	sub -s x --shared --in-order -c 0 --match 'c.*'
+	start a hub-sub -s x --shared --match 'c.*' -- sh -c 'touch began
+	    until [ -e go ] || [ ! -e began ]; do sleep 0.05; done'
+	job=$(head -c 100000 /dev/zero | tr '\0' x)
+	seq -f "c.%g $job" 2000 | hub-pub -i '%t %s'
+	wait_until 60 test -e began
+	peak_is_low
+	stop h1
+	start_hub h1
+	touch go
+	sub -s x --shared --drain -o '%t %S\n' --match 'c.*' >got
+	peak_is_low
+	run -1 grep -v ' 100000$' got
+	[ "$(sub -s x --lag --match 'c.*' -J | jq -s 'map(.lag) | add')" = 0 ]
+}
+
+# bats test_tags=slow
 @test "idle topics cost the hub no more with shared workers" {
 	use_small_pages
 	minimal_region

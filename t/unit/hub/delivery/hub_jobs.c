@@ -233,6 +233,9 @@ open_hub(struct run *r)
 	(void)snprintf(id, sizeof(id), "%x", ++r->last_id);
 	memset(&r->hub, 0, sizeof(r->hub));
 	r->hub.hub.ledger_size = LEDGER;
+	/* The hub then has memory for all messages, only for small ones, or for none. */
+	if (!r->is_faultless)
+		r->hub.loaded_elsewhere = (size_t)chance(r, 3) * (32 << 20);
 	if (rig_open(&r->hub, r->c, id) != BK_OK)
 		abort();
 	r->admin = rig_connect(&r->hub);
