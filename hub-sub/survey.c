@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "client/core/error_rank.h"
+#include "client/hub/hub_consumer.h"
 #include "config/opt/confirm.h"
 #include "config/opt/opt.h"
 #include "hub-sub/conf/patterns.h"
@@ -24,10 +25,19 @@ struct survey {
 	bool has_found;
 };
 
+/* Return whether the hubs may refuse the run's limit per topic. A worker that was refused
+ * in one topic would otherwise leave its limit in the others. */
+static bool
+checks_limit(const struct options *o)
+{
+	return (o->prefs.has_per_topic && options_consume(o) && !o->force);
+}
+
 /* Convert the result of querying a subscription or stored pattern into the
- * status with which the surveyed task would fail, or BK_OK. */
+ * status with which the surveyed task would fail, or BK_OK. A hub that refuses a
+ * limit says `why`. */
 static enum bk_status
-predict_status(void *arg, enum bk_status status)
+predict_status(void *arg, enum bk_status status, const char *why)
 {
 	struct survey *s = arg;
 	const struct options *o = s->task;
@@ -38,6 +48,10 @@ predict_status(void *arg, enum bk_status status)
 		return (status == BK_EHELD || status == BK_ENOENTRY ? BK_OK :
 								      status);
 	}
+	if (status == BK_EHELD && checks_limit(o) && (why != NULL || !o->wait))
+		return (status);
+	if (o->wait)
+		return (BK_OK);
 	if (o->mode == BK_HUB_CREATE_OR_ATTACH)
 		return (bk_error_is_refusal(status) ||
 			    status == BK_EUNREACHABLE || status == BK_ETIMEOUT ?
@@ -92,7 +106,14 @@ judge_topic(void *arg, const struct topic *t, enum bk_status status,
 	struct survey *s = arg;
 	const struct options *o = s->task;
 	bool is_named = topic_is_named(t);
+	char why[BK_HUB_REFUSAL_MAX];
 
+	if (bk_hub_limit_is_refused(position)) {
+		topic_report(t, status, bk_hub_refusal_text(position, why));
+		return (bk_status_exit(status));
+	}
+	if (o->task == TASK_READ && o->wait)
+		return (0);
 	if (status == BK_OK && o->task == TASK_UNSUBSCRIBE) {
 		/* The hub keeps a subscription that another pattern covers. */
 		size_t patterns = position->result.len == 4 ?
@@ -111,7 +132,7 @@ judge_topic(void *arg, const struct topic *t, enum bk_status status,
 	if (status == BK_ENOENTRY && o->task == TASK_UNSUBSCRIBE &&
 	    report_misplaced(o, t))
 		return (EX_USAGE);
-	if ((status = predict_status(s, status)) != BK_OK)
+	if ((status = predict_status(s, status, NULL)) != BK_OK)
 		topic_report(t, status, NULL);
 	return (bk_status_exit(status));
 }
@@ -126,6 +147,7 @@ examine(struct survey *s, struct bk_buf *names, bool await_hub)
 
 	o.task = TASK_SURVEY;
 	o.command = NULL;
+	o.prefs.checks_per_topic = checks_limit(s->task);
 	o.shared = o.force = o.wait = o.prefs.has_per_topic = false;
 	o.hubs.await_hub &= await_hub;
 	return (run_topics(&o, names, &queries));
@@ -204,13 +226,16 @@ survey_run(const struct options *o, struct bk_buf *names)
 {
 	struct survey s = {.task = o};
 	bool is_streamed = o->list != NULL && names->data == NULL;
+	bool has_one_operand =
+	    o->list == NULL && o->ntopics + o->npatterns == 1;
 
 	if (o->task == TASK_UNSUBSCRIBE)
 		return (survey_removal(&s, names));
-	if (o->task != TASK_READ ||
-	    (o->mode == BK_HUB_CREATE_OR_ATTACH && !checks_rights(o)) ||
-	    o->wait || is_streamed ||
-	    (o->list == NULL && o->ntopics + o->npatterns == 1))
+	if (o->task != TASK_READ || is_streamed || has_one_operand)
+		return (0);
+	if (!checks_limit(o) &&
+	    (o->wait ||
+		(o->mode == BK_HUB_CREATE_OR_ATTACH && !checks_rights(o))))
 		return (0);
 	return (examine(&s, names, true));
 }

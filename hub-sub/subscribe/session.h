@@ -26,7 +26,8 @@ struct session_queries {
 	    const struct bk_hub_response *position);
 	/* For TASK_SURVEY: convert the result of querying a stored pattern into the
 	 * error to report, or BK_OK. */
-	enum bk_status (*pattern)(void *arg, enum bk_status status);
+	enum bk_status (
+	    *pattern)(void *arg, enum bk_status status, const char *why);
 	/* For TASK_READ: examine a subscription before the options change it. Return 0, or
 	 * the exit status with which the topic ends instead. May be NULL. */
 	int (*guard)(const struct options *o, const struct topic *t,

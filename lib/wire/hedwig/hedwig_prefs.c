@@ -33,6 +33,9 @@ bk_hub_prefs_write(const struct bk_hub_prefs *prefs, uint8_t *p)
 		p += bk_pb_put_bytes(p, F_PREFS_PARTS, prefs->parts);
 	if (prefs->has_per_topic)
 		p = bk_hub_put_uint(p, F_PREFS_PER_TOPIC, prefs->per_topic);
+	if (prefs->checks_per_topic)
+		p = bk_hub_put_uint(p, F_PREFS_CHECKED_PER_TOPIC,
+		    prefs->per_topic);
 	p = bk_hub_put_nonzero(p, F_PREFS_KEEPS_PER_TOPIC,
 	    prefs->keeps_per_topic);
 	p = bk_hub_put_nonzero(p, F_PREFS_PAUSE, (uint64_t)prefs->pause_ms);
@@ -76,6 +79,11 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
 			p->window = (uint32_t)f.varint;
 		} else if (bk_pb_is(&f, F_PREFS_PER_TOPIC, BK_PB_VARINT)) {
 			p->has_per_topic = true;
+			p->per_topic =
+			    (uint32_t)MIN(f.varint, BK_HUB_PER_TOPIC_MAX);
+		} else if (bk_pb_is(&f, F_PREFS_CHECKED_PER_TOPIC,
+			       BK_PB_VARINT)) {
+			p->checks_per_topic = true;
 			p->per_topic =
 			    (uint32_t)MIN(f.varint, BK_HUB_PER_TOPIC_MAX);
 		} else if (bk_pb_is(&f, F_PREFS_KEEPS_PER_TOPIC,

@@ -102,16 +102,79 @@ limit_of() {
 }
 
 # bats test_tags=quick
+@test "a topic's own limit survives the start of a pattern's workers" {
+	minimal_region
+	sub -s x -c 0 --match 'c.*'
+	printf 'c.%s m\n' 1 2 3 | hub-pub -i '%t %s'
+	sub -s x --per-topic 5 -c 0 c.1
+	sub -s x --shared --per-topic 3 --drain --match 'c.*'
+	sub -s x --per-topic 1 -c 0 c.2
+	printf 'c.%s m\n' 1 2 3 | hub-pub -i '%t %s'
+	[ "$(sub -s x --shared --per-topic 3 --drain --match 'c.*' | wc -l)" = 3 ]
+	[ "$(limit_of c.1) $(limit_of c.2) $(limit_of c.3)" = '5 1 3' ]
+	# Another pattern's limit is not the topic's own.
+	run -75 sub -s x --shared --in-order --drain --match 'c.3*'
+}
+
+# bats test_tags=quick
 @test "a pattern's worker that one topic refuses changes no limit" {
 	local mode
 	minimal_region
 	sub -s x -c 0 --match 'c.*'
 	printf 'c.%s m\n' {1..20} | hub-pub -i '%t %s'
-	sub -s x --per-topic 2 -c 0 c.1
+	start a hub-sub -s x --shared c.1
+	wait_until 60 test -s a.out
 	for mode in --attach --shared; do
 		run -75 sub -s x $mode --shared --in-order --drain --match 'c.*'
-		[ "$(sub --list -J | jq -r 'select(.per_topic) | .topic')" = c.1 ]
+		[ -z "$(sub --list -J | jq -r 'select(.per_topic) | .topic')" ]
 	done
+}
+
+@test "a worker that one operand refuses leaves no limit in the others" {
+	local refusing wait
+	minimal_region
+	for refusing in free p.1 limited shared sole q.1; do sub -s x -c 0 "$refusing"; done
+	sub -s x --per-topic 2 -c 0 limited
+	sub -s x --per-topic 2 -c 0 --match 'l.*'
+	start a hub-sub -s x --shared shared
+	start b hub-sub -s x sole q.1
+	printf '%s m\n' shared sole q.1 | hub-pub -i '%t %s'
+	wait_until 60 has_lines 1 a.out
+	wait_until 60 has_lines 2 b.out
+	for refusing in limited shared sole --match=l.* --match=sh* --match=q.*; do
+		for wait in --drain --wait; do
+			[[ $wait = --drain || $refusing != @(sole|*q.*) ]] || continue
+			run -75 sub -s x --shared --in-order $wait --match 'p.*' "$refusing" free new
+			[[ $output = *'another limit'* || $output = *'in use by another'* ]]
+			[ "$(sub --list -J | jq -r 'select(.per_topic) | .topic' | sort | xargs)" = \
+			    'l.* limited' ]
+		done
+	done
+	run -75 sub -s x --shared --in-order --drain --match 'q.*'
+	[ "$(limit_of q.1)" = null ]
+	start c hub-sub -s x --shared --in-order --wait --match 'q.*' --match 'p.*' sole free
+	hub-pub -m m free
+	wait_until 60 test -s c.out
+	[ "$(limit_of p.1) $(limit_of free)" = '1 1' ]
+}
+
+@test "a retry in a topic with a limit goes to the idle worker in which it has failed" {
+	minimal_region
+	sub -s x --shared --in-order -c 0 --match 'c.*'
+	local job='m=$(cat); echo "$m" >>ran
+	    [ "$m" != long ] || until [ -e go ] || [ ! -e ran ]; do sleep 0.05; done
+	    [ "$m" != flaky ] || [ "$HUB_DELIVERY" -gt 6 ]'
+	local options=(-s x --shared --retry-delay 10ms --match 'c.*')
+	start a hub-sub "${options[@]}" -- sh -c "$job"
+	# Quick jobs make a worker ask for further jobs in advance.
+	seq 30 | hub-pub c.1
+	hub-pub -m long c.1
+	wait_until 60 has_lines 31 ran
+	start b hub-sub "${options[@]}" -- sh -c "$job"
+	printf '%s\n' flaky next | hub-pub c.2
+	# If each retry waited for the busy worker, they would take more than three minutes.
+	wait_until 60 grep -qx next ran
+	touch go
 }
 
 @test "a pattern's worker sets a first limit only if no worker is running" {

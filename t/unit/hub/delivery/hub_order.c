@@ -18,6 +18,7 @@
 static struct sim_cluster *cluster;
 static struct rig hub;
 static struct client *admin, *a, *b;
+static bool is_memory_short;
 
 static void
 open_hub(void)
@@ -27,6 +28,7 @@ open_hub(void)
 
 	(void)snprintf(id, sizeof(id), "%x", ++serial);
 	memset(&hub, 0, sizeof(hub));
+	hub.loaded_elsewhere = is_memory_short ? (size_t)1 << 30 : 0;
 	if (rig_open(&hub, cluster, id) != BK_OK)
 		abort();
 	admin = rig_connect(&hub);
@@ -246,14 +248,14 @@ test_changes(void)
 	begin("a worker cannot change the limit");
 	is_int(join(a, LIMIT(1), 0), BK_HUB_OK, "the first limit is accepted");
 	is_int(join(b, LIMIT(3), 0), BK_HUB_BUSY, "another limit is refused");
-	is_int(match("*", BK_MATCH_WATCH, LIMIT(3)), BK_HUB_BUSY,
-	    "so is a pattern with another limit");
+	is_int(match("*", BK_MATCH_WATCH, LIMIT(3)), BK_HUB_OK,
+	    "a pattern with another limit is accepted");
 	returning.keeps_per_topic = true;
 	is_int(join(b, returning, 0), BK_HUB_OK,
 	    "a worker that reconnects is accepted");
 	publish_many(admin, "t", 3);
 	is_int((int)(next_id(a) + next_id(b) + next_id(a) + next_id(b)), 1,
-	    "a reconnect leaves the limit unchanged");
+	    "both leave the topic's limit unchanged");
 }
 
 static void
@@ -278,6 +280,64 @@ test_first_limit(void)
 	    BK_HUB_BUSY, "the check of a limit predicts that");
 	is_int(match("*", BK_MATCH_LIVE, LIMIT(1)), BK_HUB_OK,
 	    "an operator's check succeeds");
+}
+
+static void
+test_retry_beside_busy_worker(void)
+{
+	begin(
+	    "a retry in a topic with a limit does not wait for a busy worker");
+	must_join(a, LIMIT(1), 0);
+	must_join(b, LIMIT(1), 0);
+	worker_set_credit(b, 0);
+	publish_many(admin, "t", 1);
+	is_int((int)next_id(a), 1, "the idle worker has the job");
+	report(a,
+	    (struct bk_hub_outcome){.id = 1,
+		.kind = BK_OUTCOME_FAILED,
+		.tries = 1});
+	rig_advance(&hub, 100 * BK_MS);
+	ok(!is_waiting(a), "it gets the job again at once");
+}
+
+/* Begin with a job that has been assigned to `a`, and whose message is being read. */
+static void
+begin_fetch(const char *name)
+{
+	is_memory_short = true;
+	begin(name);
+	is_memory_short = false;
+	must_join(a, NO_LIMIT, 0);
+	worker_set_credit(a, 0);
+	publish_many(admin, "t", 3);
+	rig_advance(&hub, 100 * BK_MS);
+	worker_set_credit(a, 10);
+	ok(is_waiting(a), "the message is not in memory");
+}
+
+static void
+test_short_memory(void)
+{
+	begin_fetch("jobs that did not fit into memory arrive in order");
+	publish_many(admin, "t", 2);
+	is_int(count_from(a, 1), 5, "the worker gets each job once");
+
+	begin_fetch("a job that is being read is not sent after a pause");
+	send_query(BK_HUB_REQ_PAUSE,
+	    (struct bk_hub_jobs_query){.pause_ms = 60000});
+	rig_advance(&hub, BK_SECOND);
+	is_int((int)next_job(a), 0, "the worker gets no job");
+	rig_advance(&hub, 60 * BK_SECOND);
+	is_int((int)(next_job(a) + next_job(a) + next_job(a)), 1 + 2 + 3,
+	    "all jobs follow the pause");
+
+	begin_fetch("a job that is being read outlives its worker");
+	must_join(b, NO_LIMIT, 0);
+	worker_set_credit(a, 0);
+	rig_close(a);
+	a = rig_connect(&hub);
+	is_int((int)(next_job(b) + next_job(b) + next_job(b)), 1 + 2 + 3,
+	    "another worker gets all jobs");
 }
 
 /* Count the unfinished jobs up to an id. */
@@ -438,6 +498,8 @@ main(void)
 	test_late_outcome();
 	test_changes();
 	test_first_limit();
+	test_retry_beside_busy_worker();
+	test_short_memory();
 	test_oldest_end();
 	test_lower_limit();
 	test_pause();
