@@ -61,13 +61,14 @@ write_addresses() {
 	dir=$(find_store)
 	id=$(cookie_field bookieHost)
 	text=$(printf '%s\n' '# bk-server rewrites this file.' "id ${id:=local}" \
-	    "advertise $own_host" "bk-gate.listen ${gate#*:}"
+	    "advertise $own_host"
+	    [ "${gate#*:}" = $gate_port ] || has_own_setting bk-gate.listen ||
+		echo "bk-gate.listen ${gate#*:}"
 	    has_own_setting listen bk-bookied.listen ||
 		listen_lines bk-bookied "$dir/bookie-$id.socket" 3181
 	    has_own_setting listen hub-relay.listen ||
 		listen_lines hub-relay "$dir/hub.socket" 4080
 	    further_bookie_lines "$dir")
-	! has_own_setting bk-gate.listen || text=$(grep -v '^bk-gate' <<<"$text")
 	put_file "$1/addresses" "$text" "$1/config"
 }
 
