@@ -4,6 +4,7 @@
  */
 #include "connect/hubs.h"
 
+#include "base/file/shared_dir.h"
 #include "base/log/log.h"
 #include "config/keys/trust_config.h"
 #include "connect/activate.h"
@@ -101,12 +102,16 @@ use_configured(struct hubs *h)
 
 /* The functions below look up the hubs in the metadata store. */
 
+/* The users of a shared embedded store prefer a socket in it, which needs no key. */
 static enum bk_status
 add_hub(struct hubs *h, const struct bk_hub_info *at)
 {
+	bool is_shared = h->uri.dir != NULL && at->unix_path[0] != '\0' &&
+	    bk_shared_dir_contains(at->unix_path);
 	char *text;
-	int n = at->tcp[0] != '\0' ? asprintf(&text, "tcp://%s", at->tcp) :
-				     asprintf(&text, "unix:%s", at->unix_path);
+	int n = at->tcp[0] != '\0' && !is_shared ?
+	    asprintf(&text, "tcp://%s", at->tcp) :
+	    asprintf(&text, "unix:%s", at->unix_path);
 
 	return (add(&h->found, n == -1 ? NULL : text));
 }

@@ -150,7 +150,14 @@ await_lines() {
 	    hub-sub -s x -c 0 jobs; hub-pub -m job jobs'
 	wait_until 300 has_lines app.logs 10
 	ssh logs 'bk-ledger bookies -o "%i\n"' >ids
+	start follower ssh logs hub-sub -s y -c 2 news
+	wait_until 60 ssh logs 'hub-sub --list | grep news'
+	ssh logs hub-pub -m before news
+	wait_until 60 grep -q before follower.out
 	start_server
+	ssh logs hub-pub -m after news
+	await follower
+	[[ $status -eq 0 && $(xargs <follower.out) = 'before after' ]]
 	ssh logs 'seq 11 20 >>/var/log/app.log'
 	wait_until 300 has_lines app.logs 20
 	ssh logs 'bk-ledger bookies -o "%i\n"' | diff ids -
