@@ -77,6 +77,7 @@ is_refused() {
 	[ "$(bk-ledger admit)" = $'a.b\town' ]
 }
 
+# bats test_tags=quick
 @test "a name whose logs overlap those of an admitted one is refused" {
 	admit a a.b
 	run -73 admit b a
@@ -95,6 +96,7 @@ is_refused() {
 	[ "$output" = 'add=orders read=orders' ]
 }
 
+# bats test_tags=quick
 @test "the old key works until the new one first connects, and the rights stay" {
 	admit old web7 read
 	[ "$(admit new web7)" = $'web7\town read' ]
@@ -105,6 +107,7 @@ is_refused() {
 	[ "$(as new bk-read app.web7)" = $'1\n2' ]
 }
 
+# bats test_tags=quick
 @test "a hub names the missing right, and a change of rights reaches a subscriber" {
 	with_hub
 	admit a laptop subscribe=orders
@@ -136,6 +139,7 @@ is_refused() {
 	run -1 grep 'connection from' h1.log
 }
 
+# bats test_tags=quick
 @test "revoke closes the connections of all keys, and the name can be admitted again" {
 	with_hub
 	admit a web7 subscribe
@@ -156,6 +160,7 @@ is_refused() {
 	as c bk-add -m 2 app.web7
 }
 
+# bats test_tags=quick
 @test "revoke exits 75 and names the daemons that have not confirmed" {
 	with_hub
 	start_bookie b2
@@ -169,6 +174,7 @@ is_refused() {
 	wait_until 60 bk-ledger revoke web7
 }
 
+# bats test_tags=quick
 @test "a load does not readmit a revoked key, nor replace a newer one" {
 	admit a web7
 	admit b web8 read
@@ -181,6 +187,7 @@ is_refused() {
 	is_refused a app.web7
 }
 
+# bats test_tags=quick
 @test "a bookie restores a revocation that the metadata store has lost" {
 	admit a web7
 	stop b1
@@ -196,6 +203,7 @@ is_refused() {
 	is_refused a app.web7
 }
 
+# bats test_tags=quick
 @test "a restore prints whom it admits, and honours the file of revocations" {
 	admit a web7
 	admit b web8 read
