@@ -3,4 +3,4 @@
 # test: t/unit/hub/delivery/hub_order.c
 # case: no worker imposes a first limit on running workers
 # expect: a pattern's worker is refused too
-s/return (a != NULL && client_group/return (false \&\& client_group/
+s/return (c != NULL && client_group/return (false \&\& client_group/

@@ -3,4 +3,4 @@
 # test: t/unit/hub/delivery/hub_order.c
 # case: only the oldest jobs have a place, until their ends are stored
 # expect: a worker gets only the two oldest jobs
-s/ && j->id <= queue_last_place(q);/;/
+s/    j->id <= queue_last_place(q);/true;/

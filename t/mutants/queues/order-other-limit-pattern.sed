@@ -1,6 +1,6 @@
 # hub-relay/shard/subscribers/limit.c
-# A subscription to a pattern is refused if it names another limit than its topics have.
+# A pattern's worker is refused like a topic's worker.
 # test: t/unit/hub/delivery/hub_order.c
-# case: a worker cannot change the limit, and an older hub prevents limits and pauses
-# expect: so is a pattern with another limit
-s/if (may_replace)/if (true || may_replace)/
+# case: no worker imposes a first limit on running workers
+# expect: a pattern's worker is refused too
+s/if (!is_proposal || replaces_limits(q))/if (true || !is_proposal)/

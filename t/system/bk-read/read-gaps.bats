@@ -117,6 +117,7 @@ ledger() {
 	[ "$(bk-read --cursor cursor log)" = $'4\n5' ]
 }
 
+# bats test_tags=quick
 @test "a cursor stays before the entries that a waiting parent has not read" {
 	seq 5 | add
 	piped_reader --cursor cursor "$(ledger 1)"
