@@ -5,7 +5,6 @@
 #include "base/file/own_file.h"
 #include "base/file/path.h"
 #include "bk-add/writer/loss/loss.h"
-#include "bk-add/writer/position/mark_hash.h"
 #include "config/opt/common.h"
 #include "connect/local.h"
 
@@ -51,8 +50,8 @@ saved_owner_init(struct saved_owner *owner, const struct options *o)
 	if (uri != NULL && strncmp(uri, LOCAL, scheme) == 0)
 		(void)bk_absolute_path(uri + scheme, cluster + scheme,
 		    PATH_MAX - scheme);
-	(void)snprintf(owner->prefix, sizeof(owner->prefix), "%016" PRIx64 ".",
-	    mark_hash(bk_text_bytes(o->target), NULL));
+	(void)snprintf(owner->prefix, sizeof(owner->prefix), "%08" PRIx32 ".",
+	    bk_crc32c(0, o->target, strlen(o->target)));
 	free(user);
 }
 

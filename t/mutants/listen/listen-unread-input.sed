@@ -3,4 +3,4 @@
 # test: t/system/bk-add/listen-safety.bats
 # case: a receiver that exits with unread input fails
 # expect: the loss is not reported
-s/if (!has_unread_input(r))/if (true)/
+s/if (!r->had_rest)/if (true)/

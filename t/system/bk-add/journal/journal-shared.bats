@@ -33,7 +33,7 @@ messages() {
 
 has_expired() {
 	bk-ledger truncate -y "$1"
-	[ -z "$(bk-read "$1")" ]
+	prints_nothing bk-read "$1"
 }
 
 # survives [OPTION...]: with these options for all writers, the position outlasts two notes
