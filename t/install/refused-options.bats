@@ -14,16 +14,17 @@ setup_file() {
 }
 
 # spellings COMMAND...: prints each way to write an option, with a value if it needs one.
+# The value is 0, which every kind of limit accepts without a unit.
 spellings() {
 	"$@" --complete | awk -F '\t' '{
 		for (n = $1 ~ /^--/ ? 3 : 2; n <= length($1); n++)
-			print substr($1, 1, n) ($2 ~ /[^?]$/ ? " 1" : "")
+			print substr($1, 1, n) ($2 ~ /[^?]$/ ? " 0" : "")
 	}' | sort -u
 }
 
 # parses COMMAND...: the program knows the options. It does not need to accept the value.
 parses() {
-	"$@" --version >/dev/null 2>errors || grep -q "'1' " errors
+	"$@" --version >/dev/null 2>errors || grep -q "'0' " errors
 }
 
 # reported: prints the number of each line that the check reports.
