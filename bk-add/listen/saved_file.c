@@ -7,6 +7,7 @@
 #include "bk-add/writer/loss/loss.h"
 #include "config/opt/common.h"
 #include "connect/local.h"
+#include "crypto/encrypt.h"
 
 #include <errno.h>
 #include <fcntl.h>
