@@ -63,6 +63,8 @@ struct options {
 	int64_t keep_size, keep_time; /* The limits of a new log, or 0. */
 	/* True if the option is given, even as "none". */
 	bool has_keep_size, has_keep_time;
+	/* True if the setting of a gate's server applies, because none is given here. */
+	bool inherits_keep_size, inherits_keep_time;
 	/* Limits on the unacknowledged entries and bytes; 0 selects the
 	 * default. */
 	size_t window_entries, window_bytes;

@@ -57,6 +57,8 @@ const struct bk_setting bk_settings[] = {
 	"interval between the checks for deleted ledgers; "
 	"the default is at most a third of idle-exit",
 	BK_OPT_TIME, BK_MS, 0},
+    {"host", "the machine's host name", "bk-add",
+	"host name for %h and for the positions of files", BK_OPT_TEXT, 0, 0},
     {"hub", "those of the cluster", "hub-pub hub-sub hub-relay",
 	"addresses of the hubs that a client contacts first", BK_OPT_TEXT, 0,
 	0},

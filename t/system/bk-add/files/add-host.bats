@@ -25,6 +25,13 @@ copy_volume() {
 	[ "$(bk-read web1_example.x.log)" = two ]
 }
 
+@test "the setting host is the default for --host" {
+	echo 'host web2' >settings
+	bk-add -C settings -m one 'app.%h'
+	bk-add -C settings --host web3 -m two 'app.%h'
+	[ "$(bk-read app.web2 app.web3 | sort | xargs)" = 'one two' ]
+}
+
 @test "a machine with a new host name continues under the name that --host gives" {
 	seq 3 >logs/x.log
 	on_sample bk-ship --plain a.x logs/x.log
