@@ -2,6 +2,7 @@
 #include "bk-ledger/cluster/store_session.h"
 
 #include "base/log/log.h"
+#include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/runtime.h"
 #include "meta/store/node.h"
@@ -46,6 +47,11 @@ store_session_run(bool create, char *const *logins, store_action *action,
 	if (uri.layout != NULL &&
 	    bk_layout_by_name(uri.layout, &tree.layout) != 0)
 		bk_usage("unknown ledger layout '%s'", uri.layout);
+	if (uri.kind == BK_CLUSTER_GATE &&
+	    bk_trust_config_open(&config.trust) == -1) {
+		bk_cluster_uri_fini(&uri);
+		return (EX_CONFIG);
+	}
 	(void)strlcpy(tree.root, uri.root, sizeof(tree.root));
 	if ((loop = bk_loop_new()) == NULL)
 		return (bk_runtime_fail(BK_ESYS, "cluster"));

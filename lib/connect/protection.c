@@ -114,7 +114,7 @@ bk_protection_test(const char *cluster)
 		return (fail(cluster, why));
 	if (bk_common.auth_file != NULL && uri.kind == BK_CLUSTER_LOCAL)
 		warn_embedded();
-	else if (bk_common.auth_file != NULL)
+	else if (bk_common.auth_file != NULL && uri.kind == BK_CLUSTER_ZK)
 		status = test_zookeeper(cluster, &uri);
 	bk_cluster_uri_fini(&uri);
 	return (status);

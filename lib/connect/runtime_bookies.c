@@ -389,8 +389,10 @@ bk_runtime_open_client(struct bk_runtime_impl *in)
 	if (in->s.local) {
 		c->request_timeout = LOCAL_TIMEOUT;
 		set_copies(in, has_one_bookie(in));
+	} else if (in->s.meta->serves_embedded) {
+		set_copies(in, in->s.meta->nbookies <= 1);
 	}
-	c->allow_degraded = !in->s.local;
+	c->allow_degraded = !in->s.local && !in->s.meta->serves_embedded;
 	c->has_identity = rpc.trust != NULL &&
 	    (bk_trust_has_key(rpc.trust) || bk_trust_tls(rpc.trust) != NULL);
 	c->embedded = in->s.local;

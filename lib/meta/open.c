@@ -10,15 +10,15 @@ bk_meta_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 {
 	struct bk_meta *m;
 
+	if (uri->kind == BK_CLUSTER_GATE)
+		m = bk_meta_gate_open(loop, uri, config, status, why);
 #if BK_WITH_ZOOKEEPER
-	if (uri->kind == BK_CLUSTER_ZK)
+	/* In other builds, bk_cluster_uri_parse() refuses this kind. */
+	else if (uri->kind == BK_CLUSTER_ZK)
 		m = bk_meta_zk_open(loop, uri, config, status, why);
+#endif
 	else
 		m = bk_meta_lmdb_open(loop, uri, config, status, why);
-#else
-	/* bk_cluster_uri_parse() has refused any other kind of URI. */
-	m = bk_meta_lmdb_open(loop, uri, config, status, why);
-#endif
 	if (m == NULL)
 		return (NULL);
 	m->on_state = on_state;

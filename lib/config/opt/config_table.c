@@ -42,7 +42,7 @@ static const char *
 check_scope(const char *scope, const struct bk_setting *s)
 {
 	static const char all[] =
-	    "bk-add bk-read bk-ledger bk-bookied hub-pub hub-sub hub-relay";
+	    "bk-add bk-read bk-ledger bk-bookied bk-gate hub-pub hub-sub hub-relay";
 	size_t len = strcspn(scope, "@");
 
 	if (has_word("bk-ship bk-journal bk-listen", scope, len))
@@ -220,7 +220,7 @@ is_in_scope(const struct bk_config_entry *e, const char *who)
 
 	if (strcmp(e->scope, who) == 0)
 		return (true);
-	if (who[len] == '@' &&
+	if ((who[len] == '@' || strcmp(who, "bk-gate") == 0) &&
 	    has_word("advertise data id journal listen metrics", name,
 		strlen(name)))
 		return (false);

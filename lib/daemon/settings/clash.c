@@ -5,6 +5,7 @@
 #include "base/file/path.h"
 #include "config/opt/config_table.h"
 #include "loop/core/addr.h"
+#include "meta/gate/gate_wire.h"
 
 #include <netdb.h>
 #include <stdio.h>
@@ -51,6 +52,8 @@ default_port(const char *who)
 	const struct bk_config_entry *e = bk_config_next(who, "cluster", NULL);
 	const char *at = strchr(who, '@');
 
+	if (strcmp(who, "bk-gate") == 0)
+		return (BK_GATE_PORT);
 	if (e == NULL || strncmp(e->line.value, "local:", 6) == 0)
 		return (NULL);
 	if (strcmp(who, "hub-relay") == 0)
@@ -62,7 +65,7 @@ default_port(const char *who)
 static void
 add_daemon(struct reservations *c, const char *who)
 {
-	bool is_hub = strcmp(who, "hub-relay") == 0;
+	bool is_bookie = strncmp(who, "bk-bookied", strlen("bk-bookied")) == 0;
 	const char *port = default_port(who);
 
 	for (size_t i = 0; i < c->ndaemons; i++)
@@ -74,7 +77,7 @@ add_daemon(struct reservations *c, const char *who)
 	for (size_t i = 0; i < sizeof(exclusive) / sizeof(*exclusive); i++) {
 		const struct bk_config_entry *e = NULL;
 
-		if (is_hub && exclusive[i].kind >= DIRECTORY)
+		if (!is_bookie && exclusive[i].kind >= DIRECTORY)
 			break;
 		while ((e = bk_config_next(who, exclusive[i].name, e)) != NULL)
 			add_reservation(c,
@@ -167,7 +170,8 @@ bk_clashes_report(const char *who, enum bk_severity severity)
 		add_daemon(&c, "bk-bookied");
 	for (const struct bk_config_entry *e = bk_config_entries(); e != NULL;
 	     e = e->next)
-		if (strchr(e->scope, '@') != NULL)
+		if (strchr(e->scope, '@') != NULL ||
+		    strcmp(e->scope, "bk-gate") == 0)
 			add_daemon(&c, e->scope);
 		else if (strcmp(e->scope, "hub-relay") == 0 ||
 		    strcmp(e->setting->programs, "hub-relay") == 0)

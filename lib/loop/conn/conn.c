@@ -19,6 +19,7 @@
 #include "loop/conn/secure.h"
 #include "loop/core/addr.h"
 #include "loop/core/stall_timer.h"
+#include "loop/core/tcp_info.h"
 
 #include <errno.h>
 #include <linux/sockios.h>
@@ -726,6 +727,30 @@ void
 bk_conn_finish(struct bk_conn *c)
 {
 	begin_finish(c, BK_CONN_CLOSED, "closed");
+}
+
+void
+bk_conn_abort(struct bk_conn *c)
+{
+	if (c->state != CLOSED)
+		(void)shutdown(c->fd, SHUT_RDWR);
+	bk_conn_finish(c);
+}
+
+int64_t
+bk_conn_silence(const struct bk_conn *c)
+{
+	struct tcp_info info;
+
+	return (bk_tcp_info(c->fd, &info) > 0 ?
+		info.tcpi_last_data_recv * BK_MS :
+		BK_FOREVER);
+}
+
+size_t
+bk_conn_unread(const struct bk_conn *c)
+{
+	return (buffered(c));
 }
 
 int

@@ -165,12 +165,20 @@ struct bk_conn_progress {
 /* Measure the transfer in both directions. This costs two system calls. */
 struct bk_conn_progress bk_conn_progress(const struct bk_conn *conn);
 
+/* Return how long ago TCP last received data, whether or not it was read. The result is
+ * BK_FOREVER for another kind of socket. */
+int64_t bk_conn_silence(const struct bk_conn *conn);
+/* Return the number of bytes that were read but not yet delivered as frames. */
+size_t bk_conn_unread(const struct bk_conn *conn);
+
 /* Pause or resume reading, for backpressure. Frames that were already read stay
  * buffered during the pause. */
 void bk_conn_pause(struct bk_conn *conn, bool pause);
 /* Close gracefully: write the queued output, send FIN, and discard input for a
  * short time to avoid a reset. Then end() is called with BK_CONN_CLOSED. */
 void bk_conn_finish(struct bk_conn *conn);
+/* Like bk_conn_finish(), but discard the queued output. */
+void bk_conn_abort(struct bk_conn *conn);
 int bk_conn_fd(const struct bk_conn *conn);
 
 #endif

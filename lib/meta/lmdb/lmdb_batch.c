@@ -13,6 +13,7 @@
 #include "meta/lmdb/lmdb_batch.h"
 
 #include "base/log/log.h"
+#include "meta/lmdb/lmdb_guest.h"
 #include "meta/lmdb/lmdb_reserve.h"
 
 #include <errno.h>
@@ -84,9 +85,44 @@ apply_create(struct bk_lmdb_txn *tx, struct bk_meta_call *call,
 }
 
 static enum bk_status
+check_premises(struct bk_lmdb_txn *tx, struct bk_meta_call *call)
+{
+	struct bk_lmdb_node node;
+
+	for (const struct bk_meta_premise *p = call->premises; p != NULL;
+	     p = p->next) {
+		enum bk_status status = bk_lmdb_node(tx, p->path, &node);
+		bool holds = status == BK_OK ?
+		    p->exists && node.version == p->version &&
+			node.created_zxid == p->created_zxid :
+		    !p->exists;
+
+		if (status != BK_OK && status != BK_ENONODE)
+			return (status);
+		if (!holds) {
+			call->reply.failed = BK_META_STALE_PREMISE;
+			return (BK_EVERSION);
+		}
+	}
+	return (BK_OK);
+}
+
+static enum bk_status
 apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
     bool *partial)
 {
+	uint64_t guest = call->guest;
+	enum bk_status status;
+
+	if (call->kind == BK_META_CALL_END_GUEST)
+		return (bk_lmdb_ephemerals_delete(tx, guest, guest));
+	/* A guest ends with the session of its host. */
+	if (guest != 0 && guest != bk_lmdb_guest_id(session, (uint32_t)guest))
+		return (BK_ESESSION);
+	if (guest != 0)
+		session = guest;
+	if ((status = check_premises(tx, call)) != BK_OK)
+		return (status);
 	switch (call->kind) {
 	case BK_META_CALL_CREATE:
 		return (apply_create(tx, call, session));

@@ -5,6 +5,7 @@
  *	data.new             data.mdb until its header is on disk
  *	writer               locked by the process that is writing
  *	sessions/            one locked file for each live session
+ *	gate                 locked by bk-gate (gate_presence.h)
  *	changed              the number of the last change, for inotify;
  *	                     created last, so it marks a formatted store
  *

@@ -129,7 +129,10 @@ enum bk_status bk_lmdb_session_get(struct bk_lmdb_txn *tx, uint64_t id,
  * Return BK_ENONODE if there is none. */
 enum bk_status bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
     struct bk_bytes *session_info);
-/* Delete a session and its ephemeral nodes. */
+/* Delete the ephemeral nodes of the sessions with these ids, inclusive. */
+enum bk_status bk_lmdb_ephemerals_delete(struct bk_lmdb_txn *tx, uint64_t first,
+    uint64_t last);
+/* Delete a session, with its ephemeral nodes and those of its guests. */
 enum bk_status bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id);
 
 /* Read the store's changes after sequence number `since`, and queue the

@@ -8,6 +8,7 @@
 #include "base/log/log.h"
 #include "base/os/clock.h"
 #include "meta/lmdb/lmdb_guard.h"
+#include "meta/lmdb/lmdb_guest.h"
 #include "meta/lmdb/lmdb_record.h"
 
 #include <errno.h>
@@ -295,17 +296,17 @@ bk_lmdb_session_next(struct bk_lmdb_txn *tx, uint64_t *id,
 }
 
 enum bk_status
-bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
+bk_lmdb_ephemerals_delete(struct bk_lmdb_txn *tx, uint64_t first, uint64_t last)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_lmdb_key key, found;
 	enum bk_status status;
 	struct bk_bytes value;
 
-	bk_lmdb_key_id(&key, BK_LMDB_EPHEMERAL, id, "");
+	bk_lmdb_key_id(&key, BK_LMDB_EPHEMERAL, first, "");
 	for (;;) {
 		status = bk_lmdb_seek(tx, &key, &found, &value);
-		if (status != BK_OK || bk_lmdb_key_number(&found) != id)
+		if (status != BK_OK || bk_lmdb_key_number(&found) > last)
 			break;
 		memcpy(path, found.bytes + 9, found.len - 9);
 		path[found.len - 9] = '\0';
@@ -315,7 +316,19 @@ bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
 		if (status != BK_OK)
 			return (status);
 	}
-	if (status != BK_OK && status != BK_ENONODE)
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+enum bk_status
+bk_lmdb_session_delete(struct bk_lmdb_txn *tx, uint64_t id)
+{
+	enum bk_status status = bk_lmdb_ephemerals_delete(tx, id, id);
+	struct bk_lmdb_key key;
+
+	if (status == BK_OK)
+		status = bk_lmdb_ephemerals_delete(tx, bk_lmdb_guest_id(id, 0),
+		    bk_lmdb_guest_id(id, UINT32_MAX));
+	if (status != BK_OK)
 		return (status);
 	tx->changed = true;
 	bk_lmdb_key_id(&key, BK_LMDB_SESSION, id, "");

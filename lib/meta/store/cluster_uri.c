@@ -3,6 +3,7 @@
  * 	zk://HOST[:PORT]{,HOST[:PORT]}/ROOT
  * 	zk+LAYOUT://HOST[:PORT]{;HOST[:PORT]}/ROOT
  * 	metadata-store:zk:HOST[:PORT]{,HOST[:PORT]}[/CHROOT][?OPTIONS]
+ * 	bk://HOST[:PORT]{,HOST[:PORT]}
  * 	local:DIR
  */
 #include "base/buf.h"
@@ -15,6 +16,7 @@
 #include <strings.h>
 
 #define ZK_PORT "2181"
+#define GATE_PORT "3180"
 #define PULSAR_SCHEME "metadata-store:"
 #define HOSTS_MAX 64
 #define HOST_MAX 255
@@ -85,7 +87,8 @@ port_valid(const char *port, size_t len)
 /* Parse "host", "host:port", "[v6]" or "[v6]:port" and append it to hosts,
  * adding the default port if it has none. */
 static int
-parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
+parse_host(const char *text, size_t len, const char *default_port,
+    struct bk_buf *hosts, const char **why)
 {
 	const char *end = text + len, *port;
 	bool valid;
@@ -118,7 +121,7 @@ parse_host(const char *text, size_t len, struct bk_buf *hosts, const char **why)
 	if (bk_buf_put(hosts, text, len) != 0)
 		return (-1);
 	if (port == end)
-		return (bk_buf_put(hosts, ":" ZK_PORT, sizeof(ZK_PORT)));
+		return (bk_buf_printf(hosts, ":%s", default_port));
 	return (0);
 }
 
@@ -127,14 +130,16 @@ static int
 parse_hosts(const char *text, size_t len, struct bk_cluster_uri *uri,
     const char **why)
 {
+	bool is_gate = uri->kind == BK_CLUSTER_GATE;
 	const char *end = text + len;
 	struct bk_buf hosts;
 	size_t n = 0, step;
 	int r = 0;
 
 	if (memchr(text, '@', len) != NULL) {
-		*why = "a cluster URI cannot contain credentials; use "
-		       "--auth-file";
+		*why = is_gate ?
+		    "a cluster URI cannot contain credentials; use --key-file" :
+		    "a cluster URI cannot contain credentials; use --auth-file";
 		return (-1);
 	}
 	bk_buf_init(&hosts);
@@ -146,12 +151,14 @@ parse_hosts(const char *text, size_t len, struct bk_cluster_uri *uri,
 			*why = "too many hosts: the limit is 64";
 			r = ++n > HOSTS_MAX ? -1 : 0;
 			if (r == 0)
-				r = parse_host(text, step, &hosts, why);
+				r = parse_host(text, step,
+				    is_gate ? GATE_PORT : ZK_PORT, &hosts, why);
 		}
 		text += step + (text + step < end);
 	}
 	if (r == 0) {
-		*why = "missing host: expected zk://HOST/ROOT";
+		*why = is_gate ? "missing host: expected bk://HOST" :
+				 "missing host: expected zk://HOST/ROOT";
 		r = n > 0 ? bk_buf_put_u8(&hosts, 0) : -1;
 	}
 	if (r == 0) {
@@ -227,6 +234,21 @@ parse_pulsar(const char *text, struct bk_cluster_uri *uri, const char **why)
 }
 
 static int
+parse_gate(const char *text, struct bk_cluster_uri *uri, const char **why)
+{
+	size_t len = strcspn(text, "/");
+
+	uri->kind = BK_CLUSTER_GATE;
+	if (text[len] != '\0' && text[len + 1] != '\0') {
+		*why = "unexpected path: expected bk://HOST or bk://HOST:PORT";
+		return (-1);
+	}
+	return (parse_hosts(text, len, uri, why) == 0 ?
+		set_root("/ledgers", uri, why) :
+		-1);
+}
+
+static int
 parse_local(const char *dir, struct bk_cluster_uri *uri, const char **why)
 {
 	uri->kind = BK_CLUSTER_LOCAL;
@@ -260,11 +282,14 @@ bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
 		r = parse_zk(text + 2, uri, why);
 	else if (is_pulsar)
 		r = parse_pulsar(text + strlen(PULSAR_SCHEME), uri, why);
+	else if (strncasecmp(text, "bk://", 5) == 0)
+		r = parse_gate(text + 5, uri, why);
 	else if (strncasecmp(text, "local:", 6) == 0)
 		r = parse_local(text + 6, uri, why);
 	else
-		*why = "invalid cluster URI: expected zk://HOST/ROOT or "
-		       "local:DIR";
+		*why =
+		    "invalid cluster URI: expected bk://HOST, zk://HOST/ROOT or "
+		    "local:DIR";
 	if (r != 0)
 		bk_cluster_uri_fini(uri);
 	return (r);

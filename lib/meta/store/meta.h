@@ -200,6 +200,10 @@ struct bk_meta {
 	 * cluster has, whether or not they run. */
 	bool serves_embedded;
 	uint32_t nbookies;
+	/* A gate has said that this program's key may only append. */
+	bool append_only;
+	/* The settings of these names on the gate's server, or "". */
+	char keep_time[64], keep_size[64];
 	/* Called when the connection state changes. May be NULL. */
 	bk_meta_state_cb *on_state;
 	void *state_arg;
@@ -221,7 +225,7 @@ struct bk_cluster_uri {
 };
 
 /* Parse "zk://h1,h2:2181/ledgers", "zk+hierarchical://h1;h2/ledgers",
- * "metadata-store:zk:h1,h2", "bk://h1,h2:3182" or "local:DIR". Return 0, or -1 with a
+ * "metadata-store:zk:h1,h2", "bk://h1,h2:3180" or "local:DIR". Return 0, or -1 with a
  * static error message in *why. Free the result with bk_cluster_uri_fini(). */
 int bk_cluster_uri_parse(const char *text, struct bk_cluster_uri *uri,
     const char **why);

@@ -15,5 +15,8 @@ struct bk_meta *bk_meta_zk_open(struct bk_loop *loop,
 struct bk_meta *bk_meta_lmdb_open(struct bk_loop *loop,
     const struct bk_cluster_uri *uri, const struct bk_meta_config *config,
     enum bk_status *status, const char **why);
+struct bk_meta *bk_meta_gate_open(struct bk_loop *loop,
+    const struct bk_cluster_uri *uri, const struct bk_meta_config *config,
+    enum bk_status *status, const char **why);
 
 #endif

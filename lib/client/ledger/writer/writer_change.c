@@ -341,7 +341,9 @@ bk_writer_tick(void *arg)
 static bool
 could_keep_more_copies(const struct bk_writer *w)
 {
-	return (w->c->embedded && w->meta.write_quorum < w->c->write_quorum &&
+	bool is_embedded = w->c->embedded || w->c->tree->meta->serves_embedded;
+
+	return (is_embedded && w->meta.write_quorum < w->c->write_quorum &&
 	    bk_placement_check_writable(w->c, w->c->ensemble_size) == BK_OK);
 }
 

@@ -73,9 +73,11 @@ is_clock_set_back(const struct bk_named_log_writer *w)
 static bool
 has_too_few_copies(const struct bk_named_log_writer *w)
 {
+	bool is_embedded =
+	    w->client->embedded || w->client->tree->meta->serves_embedded;
 	struct bk_ledger_params p;
 
-	if (!w->client->embedded || w->params.stream ||
+	if (!is_embedded || w->params.stream ||
 	    bk_writer_meta(w->writer, NULL)->write_quorum != 1)
 		return (false);
 	p = bk_named_log_ledger_params(&w->params, &w->settings, w->client);

@@ -1,0 +1,410 @@
+/* client.c - a connection to the gate: its greeting, its heartbeats and its buffers. */
+#include "bk-bookied/gate/gate.h"
+#include "config/opt/config_table.h"
+#include "meta/ledger/tree.h"
+#include "meta/store/node.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define TIMEOUT_MIN (2 * BK_SECOND)
+#define TIMEOUT_MAX (3600 * BK_SECOND)
+/* A connection without a session is closed after this time or this much input. */
+#define HELLO_TIMEOUT (30 * BK_SECOND)
+#define HELLO_INPUT ((size_t)256 << 10)
+/* Reading pauses while a client has this many calls in the store, or this much output. */
+#define CALLS_MAX 1024
+#define OUTPUT_HIGH ((size_t)256 << 10)
+/* The most bytes that the connections of one limited key may have in buffers. */
+#define KEY_BUFFERS ((size_t)32 << 20)
+
+enum { PAUSE_BUSY = 1, PAUSE_OUTPUT = 2 };
+
+void
+gate_client_log_refusal(struct gate_client *c, const char *why)
+{
+	c->gate->refusals++;
+	bk_log_ratelimited(&c->gate->refusal_log, bk_clock_now(),
+	    BK_LOG_WARNING, "refused a request from %s: %s", c->peer.name, why);
+}
+
+uint32_t
+gate_client_limit(struct gate_client *c, enum bk_key_limit limit)
+{
+	const struct bk_peer_line *line = bk_server_conn_peer(&c->peer);
+
+	return (
+	    line != NULL ? bk_rights_limit(&line->rights, limit) : UINT32_MAX);
+}
+
+static void
+set_buffered(struct gate_client *c, size_t bytes)
+{
+	c->session->account->buffered += bytes - c->buffered;
+	c->buffered = bytes;
+}
+
+/* Release everything but the connection. */
+static void
+detach(struct gate_client *c)
+{
+	if (c->is_closed)
+		return;
+	c->is_closed = true;
+	if (c->session == NULL)
+		return;
+	gate_calls_cancel(c);
+	set_buffered(c, 0);
+	c->session->client = NULL;
+	c->session = NULL;
+}
+
+void
+gate_client_close(struct gate_client *c)
+{
+	if (c->is_closed)
+		return;
+	detach(c);
+	bk_conn_push(c->peer.conn);
+	if (bk_conn_queued(c->peer.conn) > 0)
+		bk_conn_abort(c->peer.conn);
+	else
+		bk_conn_finish(c->peer.conn);
+}
+
+void
+gate_client_send(struct gate_client *c, const struct bk_gate_frame *f)
+{
+	if (c->is_closed)
+		return;
+	c->spoke = bk_clock_coarse();
+	if (bk_gate_encode(f, bk_conn_out(c->peer.conn)) == -1)
+		gate_client_close(c);
+	else
+		bk_conn_flush(c->peer.conn);
+}
+
+/* Close the connection with an explanation. */
+static void
+refuse(struct gate_client *c, enum bk_status status, const char *why)
+{
+	gate_client_log_refusal(c, why);
+	gate_client_send(c,
+	    &(struct bk_gate_frame){.type = BK_GATE_ERROR,
+		.status = status,
+		.why = why});
+	gate_client_close(c);
+}
+
+static void
+free_client(struct gate_client *c)
+{
+	bk_conn_set_remove(&c->gate->conns);
+	LIST_REMOVE(c, next);
+	bk_buf_fini(&c->frame);
+	free(c);
+}
+
+void
+gate_client_update(struct gate_client *c)
+{
+	struct bk_conn *conn = c->peer.conn;
+
+	if (conn == NULL && c->ncalls == 0)
+		free_client(c);
+	if (conn == NULL || c->session == NULL)
+		return;
+	set_buffered(c, bk_conn_queued(conn) + bk_conn_unread(conn));
+	bk_server_conn_pause(&c->peer, PAUSE_BUSY,
+	    c->is_busy || c->ncalls >= CALLS_MAX);
+	bk_server_conn_pause(&c->peer, PAUSE_OUTPUT,
+	    bk_conn_queued(conn) > OUTPUT_HIGH);
+	/* Spare the key's connections that use little. */
+	if (c->is_limited && c->session->account->buffered > KEY_BUFFERS &&
+	    c->buffered > KEY_BUFFERS / c->session->account->nsessions)
+		refuse(c, BK_ETOOMANY,
+		    "the connections of this key hold too much data in the gate");
+}
+
+/* Read a node of the cluster's tree. A missing one gives an empty result. */
+static enum bk_status
+read_node(const struct bk_tree *tree, const char *suffix, struct bk_node *node)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(tree, path, "%s", suffix);
+	status = bk_node_get(tree->meta, path, BK_NO_WATCH, node);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+/* Return the value that a setting has for the writers on this server, or "". */
+static const char *
+writer_setting(const char *name)
+{
+	const struct bk_config_entry *e = bk_config_next("bk-add", name, NULL);
+
+	return (e != NULL ? e->line.value : "");
+}
+
+static void
+welcome(void *arg)
+{
+	struct gate_client *c = arg;
+	const struct bk_tree *tree = &c->gate->runtime->tree;
+	struct bk_node instance = {0}, cookies = {0}, loading = {0};
+	enum bk_status status;
+	char id[64];
+
+	if ((status = read_node(tree, "/INSTANCEID", &instance)) == BK_OK &&
+	    (status = read_node(tree, "/cookies", &cookies)) == BK_OK)
+		status = read_node(tree, BK_META_LOADING, &loading);
+	(void)snprintf(id, sizeof(id), "%.*s", (int)instance.data.len,
+	    instance.data.len > 0 ? (const char *)instance.data.data : "");
+	if (status == BK_OK)
+		gate_client_send(c,
+		    &(struct bk_gate_frame){.type = BK_GATE_WELCOME,
+			.version = BK_GATE_VERSION,
+			.timeout_ms = (uint32_t)(c->session->timeout / BK_MS),
+			.ticket = {c->session->ticket, GATE_TICKET},
+			.session = c->session->id,
+			.instance = id,
+			.is_embedded = true,
+			.is_loading = loading.stat.owner != 0,
+			.is_append_only =
+			    bk_server_conn_is_append_only(&c->peer),
+			.nbookies = cookies.stat.nchildren,
+			.keep_time = writer_setting("keep-time"),
+			.keep_size = writer_setting("keep-size")});
+	else if (!c->is_closed)
+		refuse(c, BK_ESTORE, bk_status_text(status));
+	bk_node_fini(&instance);
+	bk_node_fini(&cookies);
+	bk_node_fini(&loading);
+	c->is_busy = false;
+	if (!c->is_closed)
+		gate_client_update(c);
+}
+
+static void
+on_hello(struct gate_client *c, const struct bk_gate_frame *f)
+{
+	struct gate *gate = c->gate;
+	int64_t timeout = MAX(f->timeout_ms * BK_MS, TIMEOUT_MIN);
+	enum bk_status status;
+	char why[RULES_WHY];
+
+	c->is_limited = !bk_server_conn_has_all_rights(&c->peer);
+	status = gate_session_attach(c, f->ticket, MIN(timeout, TIMEOUT_MAX));
+	if (status == BK_OK && c->is_limited &&
+	    (c->rules = rules_peer_new(gate->rules, &c->peer)) == NULL)
+		status = BK_ENOMEM;
+	c->is_busy = true;
+	if (status == BK_OK)
+		status = bk_fiber_run(gate->runtime->meta->env, &c->fiber,
+		    welcome, c);
+	if (status == BK_ETOOMANY) {
+		(void)snprintf(why, sizeof(why),
+		    "this key has reached its limit of sessions; stop some of its "
+		    "programs, or give it more than max-sessions=%" PRIu32,
+		    gate_client_limit(c, BK_MAX_SESSIONS));
+		refuse(c, status, why);
+	} else if (status != BK_OK) {
+		refuse(c, BK_ESTORE, bk_status_text(status));
+	}
+}
+
+/* Return false if the frame is out of place. */
+static bool
+handle(struct gate_client *c, struct bk_gate_frame *f, struct bk_bytes bytes)
+{
+	struct bk_meta_call *call = f->call;
+
+	if (c->session == NULL) {
+		if (f->type == BK_GATE_HELLO)
+			on_hello(c, f);
+		return (f->type == BK_GATE_HELLO);
+	}
+	c->session->silence = 0;
+	if (f->type == BK_GATE_BYE) {
+		gate_session_end(c->session);
+	} else if (c->is_limited == bk_server_conn_has_all_rights(&c->peer)) {
+		/* The rights have changed. The client resumes its session. */
+		gate_client_close(c);
+	} else if (f->type == BK_GATE_CALL) {
+		f->call = NULL;
+		gate_call(c, call, bytes);
+	} else {
+		return (f->type == BK_GATE_HEARTBEAT);
+	}
+	return (true);
+}
+
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct bk_bytes bytes = {payload, len};
+	struct gate_client *c = arg;
+	struct bk_gate_frame f;
+	enum bk_status status;
+
+	if (c->is_closed)
+		return (false);
+	status = bk_gate_decode(bytes, &f);
+	if (status == BK_ENOMEM)
+		refuse(c, BK_ESTORE, bk_status_text(status));
+	else if (status != BK_OK || !handle(c, &f, bytes))
+		refuse(c, BK_EPROTO, "invalid request");
+	bk_gate_frame_fini(&f);
+	gate_client_update(c);
+	return (!c->is_closed);
+}
+
+static bool
+on_input_over(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct gate_client *c = arg;
+
+	(void)what;
+	if (why != BK_CONN_OVERSIZE || c->is_closed)
+		return (false);
+	refuse(c, BK_ETOOBIG, "the request is larger than 1 MB");
+	return (true);
+}
+
+static void
+on_drained(void *arg)
+{
+	gate_client_update(arg);
+}
+
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct gate_client *c = arg;
+
+	bk_server_conn_log_end(&c->peer, why, what);
+	detach(c);
+	bk_conn_free(c->peer.conn);
+	c->peer.conn = NULL;
+	gate_client_update(c);
+}
+
+/* Return how many connections from the address of `c` have no session. */
+static size_t
+count_strangers(const struct gate_client *c)
+{
+	const char *port = strrchr(c->peer.name, ':');
+	const struct gate_client *other;
+	size_t n = 0;
+
+	if (port == NULL)
+		return (0);
+	LIST_FOREACH(other, &c->gate->clients, next)
+		n += other->session == NULL &&
+		    strncmp(other->peer.name, c->peer.name,
+			(size_t)(port - c->peer.name) + 1) == 0;
+	return (n);
+}
+
+static int
+serve(void *arg, int fd)
+{
+	struct gate_client *c = calloc(1, sizeof(*c));
+	struct gate *gate = arg;
+
+	if (c == NULL ||
+	    bk_server_conn_init(&c->peer, &gate->conns, fd, c) == -1) {
+		free(c);
+		return (-1);
+	}
+	c->gate = gate;
+	c->accepted = bk_clock_coarse();
+	bk_watches_init(&c->watches);
+	/* The key is not known yet, so the address stands in for it. */
+	if (count_strangers(c) >= MAX(gate->conns.max / 10, 10)) {
+		gate_client_log_refusal(c, "too many unfinished handshakes");
+		detach(c);
+		bk_conn_abort(c->peer.conn);
+	}
+	LIST_INSERT_HEAD(&gate->clients, c, next);
+	return (0);
+}
+
+/* Return whether a client is alive although no frame of it was read. The gate may be
+ * busy with its calls, or a slow link may still carry a request or a response. */
+static bool
+shows_life(struct gate_client *c)
+{
+	uint64_t before = c->delivered;
+
+	if ((c->peer.paused & PAUSE_OUTPUT) == 0)
+		return (c->peer.paused != 0 ||
+		    bk_conn_silence(c->peer.conn) < c->session->timeout / 4);
+	c->delivered = bk_conn_progress(c->peer.conn).delivered;
+	return (c->delivered != before);
+}
+
+static void
+tick(struct gate_client *c, int64_t now)
+{
+	struct gate_session *s = c->session;
+
+	if (s == NULL) {
+		if (now - c->accepted > HELLO_TIMEOUT ||
+		    bk_conn_unread(c->peer.conn) > HELLO_INPUT)
+			gate_client_close(c);
+		return;
+	}
+	if (s->silence > s->timeout / 2 && shows_life(c))
+		s->silence = 0;
+	if (now - c->spoke >= s->timeout / 4 &&
+	    bk_conn_queued(c->peer.conn) == 0)
+		gate_client_send(c,
+		    &(struct bk_gate_frame){.type = BK_GATE_HEARTBEAT});
+	gate_client_update(c);
+}
+
+void
+gate_clients_tick(struct gate *gate)
+{
+	int64_t now = bk_clock_coarse();
+	struct gate_client *c;
+
+	LIST_FOREACH(c, &gate->clients, next)
+		if (!c->is_closed)
+			tick(c, now);
+}
+
+void
+gate_clients_close(struct gate *gate)
+{
+	struct gate_client *c, *next;
+
+	LIST_FOREACH_SAFE(c, &gate->clients, next, next)
+		if (c->peer.conn != NULL)
+			on_end(c, BK_CONN_CLOSED, "");
+}
+
+int
+gate_clients_init(struct gate *gate, struct bk_trust *trust)
+{
+	static const struct bk_conn_events events = {.frame = on_frame,
+	    .input_over = on_input_over,
+	    .drained = on_drained,
+	    .end = on_end};
+
+	TAILQ_INIT(&gate->writers);
+	gate->conns = (struct bk_conn_set){.loop = gate->runtime->loop,
+	    .trust = trust,
+	    .envelope = &bk_gate_envelope,
+	    .config = {.max_frame = BK_GATE_REQUEST_MAX,
+		.out_high = OUTPUT_HIGH},
+	    .events = &events,
+	    .serve = serve,
+	    .arg = gate,
+	    .max = gate_options_connections(gate->options)};
+	return (bk_conn_set_init(&gate->conns));
+}

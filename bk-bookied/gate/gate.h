@@ -1,0 +1,136 @@
+/*
+ * gate.h - the state of bk-gate, which serves an embedded metadata store to other
+ * machines.
+ *
+ * All clients share one handle of the store, which runs calls in the order of their
+ * submission. A closed client submits nothing more. Once a session has moved to a new
+ * connection, all its earlier writes therefore precede its reads.
+ *
+ * main.c runs the daemon, client.c handles connections, calls.c passes their calls to the
+ * store, and sessions.c keeps the sessions and each key's use of resources.
+ */
+#ifndef GATE_H
+#define GATE_H
+
+#include "bk-bookied/gate/options.h"
+#include "bk-bookied/gate/rules/rules.h"
+#include "env/fiber.h"
+#include "meta/gate/gate_wire.h"
+#include "meta/store/watch_table.h"
+
+#define GATE_TICK (250 * BK_MS)
+#define GATE_TICKET 16
+
+/* The sessions of one key, and the resources that they use. */
+struct gate_account {
+	LIST_ENTRY(gate_account) next;
+	uint8_t key[BK_PUBLIC_KEY]; /* Zero for the peers without a key. */
+	LIST_HEAD(, gate_session) sessions;
+	size_t nsessions, nwatches;
+	size_t buffered; /* Bytes of partial requests and unsent responses. */
+};
+
+struct gate_session {
+	LIST_ENTRY(gate_session) next;
+	struct gate *gate;
+	struct gate_account *account;
+	struct gate_client *client; /* NULL between two connections. */
+	uint64_t id;
+	uint8_t ticket[GATE_TICKET];
+	int64_t timeout;
+	/* The time without a sign of life. It is counted in ticks, so that a pause of
+	 * the gate itself ends no session. */
+	int64_t silence;
+	bool may_own_nodes;
+	/* An ended session stays until the store has deleted its nodes. */
+	enum { SESSION_LIVE, SESSION_ENDED, SESSION_DELETING } state;
+};
+
+struct gate_client {
+	LIST_ENTRY(gate_client) next;
+	struct gate *gate;
+	struct bk_server_conn peer;
+	struct gate_session
+	    *session; /* NULL before the HELLO and once closed. */
+	bool is_closed;
+	bool is_limited; /* The rules apply. */
+	struct rules_peer *rules;
+	/* Prepares the WELCOME, or runs one call of a limited client. */
+	struct bk_fiber *fiber;
+	bool is_busy;         /* That fiber has not finished. */
+	struct bk_buf frame;  /* The frame of that call. */
+	struct bk_event step; /* What that fiber waits for. */
+	bool is_stale;        /* A premise of the call no longer held. */
+	TAILQ_ENTRY(gate_client) next_writer;
+	size_t
+	    ncalls; /* Calls in the store. They keep this struct allocated. */
+	struct bk_watches watches;
+	bool wants_event; /* An event has fired a watch that is not hidden. */
+	size_t buffered;  /* This client's share of the account's. */
+	uint64_t delivered;
+	int64_t accepted, spoke;
+};
+
+struct gate {
+	struct gate_options *options;
+	struct bk_runtime *runtime;
+	struct rules *rules;
+	struct bk_conn_set conns;
+	LIST_HEAD(, gate_client) clients;
+	LIST_HEAD(, gate_account) accounts;
+	uint64_t host;   /* The gate's own session in the store. */
+	uint32_t serial; /* The low half of the latest session's id. */
+	/* The writes of limited clients that are in the store, and the clients that wait
+	 * for those to commit. */
+	size_t nwrites;
+	TAILQ_HEAD(, gate_client) writers;
+
+	/* Metrics. */
+	size_t nsessions, nwatches;
+	uint64_t calls, refusals, expiries;
+	struct bk_log_ratelimit refusal_log;
+};
+
+/* Functions in client.c. */
+
+/* Set up gate->conns. Return 0, or -1 when out of memory. */
+int gate_clients_init(struct gate *gate, struct bk_trust *trust);
+/* Send heartbeats, and note the clients' signs of life. Call this every GATE_TICK. */
+void gate_clients_tick(struct gate *gate);
+/* Free all clients at once, without ending their sessions. */
+void gate_clients_close(struct gate *gate);
+void gate_client_send(struct gate_client *c, const struct bk_gate_frame *f);
+/* Pause or resume reading, as the client's state requires. This may free a closed
+ * client. */
+void gate_client_update(struct gate_client *c);
+/* Detach the client from its session, and close its connection. */
+void gate_client_close(struct gate_client *c);
+/* Return a limit of the client's key. */
+uint32_t gate_client_limit(struct gate_client *c, enum bk_key_limit limit);
+/* Count and log a refusal. */
+void gate_client_log_refusal(struct gate_client *c, const char *why);
+
+/* Functions in calls.c. */
+
+/* Run a CALL that was decoded from `bytes`. This takes ownership of `call`. */
+void gate_call(struct gate_client *c, struct bk_meta_call *call,
+    struct bk_bytes bytes);
+/* Drop the client's watches, and its call if that is not in the store yet. */
+void gate_calls_cancel(struct gate_client *c);
+
+/* Functions in sessions.c. */
+
+/* Give the client the session of `ticket`, or a new one. Return BK_OK, BK_ENOMEM, or
+ * BK_ETOOMANY if its key has too many. */
+enum bk_status gate_session_attach(struct gate_client *c,
+    struct bk_bytes ticket, int64_t timeout);
+/* Close the session's client, and delete its ephemeral nodes. */
+void gate_session_end(struct gate_session *s);
+/* End the sessions that have timed out. Call this every GATE_TICK. */
+void gate_sessions_tick(struct gate *gate);
+/* End all sessions if the gate's own session has changed. */
+void gate_sessions_check_host(struct gate *gate);
+/* Free all sessions, after the store is closed. */
+void gate_sessions_free(struct gate *gate);
+
+#endif

@@ -1,0 +1,399 @@
+/*
+ * gate_session.c - connects to a gate, and resumes or replaces the session after a
+ * failure. Both sides send heartbeats. Any byte counts as a sign of life, so a slow link
+ * is not taken for a failed gate.
+ */
+#include "base/log/log.h"
+#include "meta/gate/meta_gate_impl.h"
+
+#include <bsd/string.h>
+#include <errno.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#define DEFAULT_TIMEOUT (10 * BK_SECOND)
+#define OUTAGE_TICK (50 * BK_MS)
+/* The bounds of the time that an attempt may pass without a response. It doubles with
+ * each attempt that times out. */
+#define ATTEMPT_MIN (4 * BK_SECOND)
+#define ATTEMPT_MAX (16 * BK_SECOND)
+
+static void process_input(void *arg);
+
+void
+bk_gate_send(struct meta_gate *m, const struct bk_gate_frame *f)
+{
+	struct bk_conn *conn = m->dialer.conn;
+
+	m->spoke = bk_clock_now();
+	if (bk_gate_encode(f, bk_conn_out(conn)) == -1)
+		bk_conn_abort(conn);
+	bk_conn_flush(conn);
+}
+
+static void
+say_goodbye(struct meta_gate *m)
+{
+	if (m->dialer.conn == NULL)
+		return;
+	bk_gate_send(m, &(struct bk_gate_frame){.type = BK_GATE_BYE});
+	bk_conn_push(m->dialer.conn);
+}
+
+static void
+fail(struct meta_gate *m)
+{
+	m->has_failed = true;
+	bk_timer_set(m->tick, 0);
+	bk_meta_report_state(&m->q, BK_META_FAILED, m->cause, m->reason);
+}
+
+/* Return whether the latest failure ends the attempts. Once it has had a session, a
+ * program may hold data that it has not stored yet, so it keeps trying. */
+static bool
+is_final(const struct meta_gate *m)
+{
+	if (m->session != 0 || m->cause == BK_ESTORE || m->cause == BK_ETIMEOUT)
+		return (false);
+	return (m->cause != BK_ETOOMANY || m->connect_deadline != BK_FOREVER);
+}
+
+/* Abandon the connection or attempt, and schedule the next. */
+static void
+disconnect(struct meta_gate *m, enum bk_status cause, const char *why)
+{
+	bool was_welcome = m->is_welcome;
+
+	m->cause = cause;
+	(void)snprintf(m->reason, sizeof(m->reason), "gate %s: %s", m->host,
+	    why);
+	m->is_welcome = false;
+	bk_dialer_close(&m->dialer);
+	bk_dialer_back_off(&m->dialer);
+	bk_buf_fini(&m->input);
+	bk_timer_set(m->tick, 0);
+	bk_gate_recall(m);
+	if (was_welcome) {
+		m->lease_end = m->heard + m->timeout;
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, cause,
+		    m->reason);
+	} else if (is_final(m)) {
+		fail(m);
+	} else if (m->session == 0) {
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESTORE,
+		    m->reason);
+	}
+}
+
+static void
+connect_next(struct meta_gate *m)
+{
+	size_t len = strcspn(m->next_host, ",");
+	char address[sizeof("tcp://") + sizeof(m->host)];
+
+	(void)snprintf(m->host, sizeof(m->host), "%.*s", (int)len,
+	    m->next_host);
+	m->next_host =
+	    m->next_host[len] == ',' ? m->next_host + len + 1 : m->hosts;
+	(void)snprintf(address, sizeof(address), "tcp://%s", m->host);
+	if (bk_dialer_connect_address(&m->dialer, address) == -1)
+		disconnect(m, BK_ESTORE, strerror(errno));
+}
+
+static void
+on_dialed(void *arg, int error)
+{
+	struct meta_gate *m = arg;
+
+	bk_meta_enter(&m->q);
+	if (error != 0) {
+		disconnect(m, BK_ESTORE, bk_dial_strerror(error));
+	} else {
+		m->heard = bk_clock_now();
+		bk_gate_send(m,
+		    &(struct bk_gate_frame){.type = BK_GATE_HELLO,
+			.version = BK_GATE_VERSION,
+			.timeout_ms = (uint32_t)(m->timeout / BK_MS),
+			.ticket = {m->ticket, m->ticket_len}});
+		bk_gate_send_calls(m);
+	}
+	bk_meta_leave(&m->q);
+}
+
+/* Return why a session that replaces an earlier one must not be used, or NULL. A daemon
+ * could otherwise register in an unrelated cluster, or act on partly restored metadata. */
+static const char *
+objection(const struct meta_gate *m, const struct bk_gate_frame *f)
+{
+	if (*m->instance == '\0' || f->session == m->session)
+		return (NULL);
+	if (strncmp(f->instance, m->instance, sizeof(m->instance) - 1) != 0)
+		return (
+		    "the cluster's instance id is missing or has changed; if the "
+		    "cluster is new, restart this program, and otherwise see "
+		    "RESTORING METADATA in bk-operate(7)");
+	return (f->is_loading ?
+		"'bk-ledger load' is still restoring the metadata" :
+		NULL);
+}
+
+/* The watches of an earlier connection fire, because their events may be lost. */
+static void
+on_welcome(struct meta_gate *m, const struct bk_gate_frame *f)
+{
+	bool is_replaced = m->session != 0 && m->session != f->session;
+	const char *why = objection(m, f);
+
+	if (why != NULL) {
+		say_goodbye(m);
+		disconnect(m, BK_ESTORE, why);
+		return;
+	}
+	if (is_replaced) {
+		bk_gate_void_writes(m);
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION,
+		    "session expired");
+	}
+	if (m->q.closed)
+		return;
+	m->session = f->session;
+	m->timeout = f->timeout_ms * BK_MS;
+	memcpy(m->ticket, f->ticket.data, m->ticket_len = f->ticket.len);
+	(void)strlcpy(m->instance, f->instance, sizeof(m->instance));
+	m->q.base.serves_embedded = f->is_embedded;
+	m->q.base.nbookies = f->nbookies;
+	m->q.base.append_only = f->is_append_only;
+	(void)strlcpy(m->q.base.keep_time, f->keep_time,
+	    sizeof(m->q.base.keep_time));
+	(void)strlcpy(m->q.base.keep_size, f->keep_size,
+	    sizeof(m->q.base.keep_size));
+	m->is_welcome = true;
+	m->connect_deadline = BK_FOREVER;
+	m->attempt_timeout = ATTEMPT_MIN;
+	m->lease_end = 0;
+	bk_dialer_reset(&m->dialer);
+	bk_gate_send_calls(m);
+	bk_watches_fire_all(&m->watches, BK_WATCH_SESSION);
+	bk_gate_deliver_events(m);
+	bk_gate_finish_settled(m);
+	bk_meta_report_state(&m->q,
+	    is_replaced ? BK_META_NEW_SESSION : BK_META_CONNECTED, BK_OK, "");
+}
+
+/* Return false if the frame is out of place. */
+static bool
+handle(struct meta_gate *m, const struct bk_gate_frame *f)
+{
+	if (f->type == BK_GATE_ERROR) {
+		disconnect(m, f->status, f->why);
+	} else if (f->type == BK_GATE_HEARTBEAT) {
+		return (true);
+	} else if (!m->is_welcome) {
+		if (f->type != BK_GATE_WELCOME || f->version > BK_GATE_VERSION)
+			return (false);
+		on_welcome(m, f);
+	} else if (f->type == BK_GATE_EVENT) {
+		bk_watches_fire(&m->watches, f->path, f->event);
+		bk_gate_deliver_events(m);
+	} else {
+		return (f->type == BK_GATE_REPLY && bk_gate_complete(m, f));
+	}
+	return (true);
+}
+
+static void
+process_input(void *arg)
+{
+	struct meta_gate *m = arg;
+	struct bk_buf input = m->input;
+	struct bk_gate_frame f;
+	struct bk_cursor c;
+
+	bk_buf_init(&m->input);
+	bk_cursor_init(&c, bk_buf_head(&input), bk_buf_len(&input));
+	bk_meta_enter(&m->q);
+	while (
+	    bk_cursor_left(&c) > 0 && !m->q.closed && m->dialer.conn != NULL) {
+		struct bk_bytes frame = bk_cursor_bytes(&c, bk_cursor_u32(&c));
+
+		if (bk_gate_decode(frame, &f) != BK_OK || !handle(m, &f))
+			disconnect(m, BK_ESTORE, "invalid response");
+		bk_gate_frame_fini(&f);
+	}
+	bk_buf_fini(&input);
+	bk_meta_leave(&m->q);
+}
+
+/* A user's callback may close the store, but a connection cannot be freed while it
+ * delivers a frame. Frames are therefore processed at the end of the loop iteration. */
+static bool
+on_frame(void *arg, uint8_t *payload, size_t len)
+{
+	struct meta_gate *m = arg;
+
+	m->heard = bk_clock_now();
+	if (bk_buf_reserve(&m->input, 4 + len) == NULL ||
+	    (bk_buf_len(&m->input) == 0 &&
+		bk_loop_later(m->q.loop, process_input, m) == -1))
+		return (false);
+	(void)bk_buf_put_u32(&m->input, (uint32_t)len);
+	(void)bk_buf_put(&m->input, payload, len);
+	return (true);
+}
+
+static void
+on_end(void *arg, enum bk_conn_end why, const char *what)
+{
+	struct meta_gate *m = arg;
+	char text[sizeof(m->reason) - sizeof(m->host) - 8];
+
+	(void)strlcpy(text, what, sizeof(text));
+	bk_meta_enter(&m->q);
+	process_input(m);
+	if (!m->q.closed && m->dialer.conn != NULL)
+		disconnect(m, why == BK_CONN_REFUSED ? BK_EACCESS : BK_ESTORE,
+		    text);
+	bk_meta_leave(&m->q);
+}
+
+/* Return whether the gate has sent nothing for `limit`. The kernel also knows of parts
+ * of a frame, and of data that arrived while this program was busy. */
+static bool
+is_silent(struct meta_gate *m, int64_t now, int64_t limit)
+{
+	if (now - m->heard > limit)
+		m->heard = MAX(m->heard, now - bk_conn_silence(m->dialer.conn));
+	return (now - m->heard > limit);
+}
+
+static void
+check_connection(struct meta_gate *m, int64_t now)
+{
+	if (is_silent(m, now, m->timeout * 2 / 3))
+		disconnect(m, BK_ETIMEOUT, "no response");
+	else if (now - m->spoke >= m->timeout / 4)
+		bk_gate_send(m,
+		    &(struct bk_gate_frame){.type = BK_GATE_HEARTBEAT});
+}
+
+/* Report that the session may have ended, and then repeat why the outage lasts. */
+static void
+report_outage(struct meta_gate *m, int64_t now)
+{
+	char reason[sizeof(m->reason) + 64];
+
+	if (m->lease_end != 0 && now >= m->lease_end) {
+		m->lease_end = 0;
+		m->log_due = now + m->timeout;
+		(void)snprintf(reason, sizeof(reason),
+		    "no contact for %d s: %s", (int)(m->timeout / BK_SECOND),
+		    m->reason);
+		bk_meta_report_state(&m->q, BK_META_CONNECTING, BK_ESESSION,
+		    reason);
+	} else if (m->session != 0 && m->lease_end == 0 && now >= m->log_due) {
+		m->log_due = now + 6 * m->timeout;
+		bk_log(BK_LOG_WARNING, "metadata store: cannot reconnect: %s",
+		    m->reason);
+	}
+}
+
+static void
+check_attempt(struct meta_gate *m, int64_t now)
+{
+	/* A slow lookup or handshake that makes progress gets more time. */
+	bool is_progressing = bk_dial_is_resolving(m->dialer.dial) ||
+	    (m->dialer.conn != NULL && !is_silent(m, now, ATTEMPT_MIN / 2));
+
+	if (now >= m->connect_deadline &&
+	    (!is_progressing || now - m->connect_deadline > ATTEMPT_MAX)) {
+		if (m->dialer.conn != NULL || *m->reason == '\0')
+			disconnect(m, BK_ESTORE, "no response");
+		bk_dialer_close(&m->dialer);
+		m->cause = BK_ESTORE;
+		if (!m->q.closed)
+			fail(m);
+	} else if (bk_dialer_is_idle(&m->dialer) && now >= m->dialer.due) {
+		connect_next(m);
+	} else if (m->dialer.conn != NULL &&
+	    is_silent(m, now, m->attempt_timeout)) {
+		m->attempt_timeout = MIN(2 * m->attempt_timeout, ATTEMPT_MAX);
+		disconnect(m, BK_ETIMEOUT, "no response");
+	}
+}
+
+static void
+tick(void *arg)
+{
+	struct meta_gate *m = arg;
+	int64_t now = bk_clock_now();
+
+	bk_meta_enter(&m->q);
+	if (m->has_failed) {
+		bk_gate_expire_calls(m, BK_FOREVER, m->cause);
+	} else if (m->is_welcome) {
+		bk_timer_set(m->tick, m->timeout / 7);
+		check_connection(m, now);
+	} else {
+		bk_timer_set(m->tick, OUTAGE_TICK);
+		check_attempt(m, now);
+		if (!m->q.closed)
+			report_outage(m, now);
+		/* The deadline of the first connection also ends the calls. */
+		if (m->connect_deadline == BK_FOREVER)
+			bk_gate_expire_calls(m, now,
+			    m->cause == BK_EACCESS ? BK_EACCESS : BK_ESTORE);
+	}
+	bk_meta_leave(&m->q);
+}
+
+static const struct bk_conn_config conn_config = {
+    .max_frame = BK_GATE_RESPONSE_MAX,
+    .out_high = BK_GATE_REQUEST_MAX,
+};
+static const struct bk_conn_events events = {.frame = on_frame, .end = on_end};
+static const struct bk_dialer_config dialer_config = {
+    .conn = &conn_config,
+    .events = &events,
+    .dialed = on_dialed,
+    .timeout = ATTEMPT_MIN,
+    .pause_min = 50 * BK_MS,
+    .pause_max = 2 * BK_SECOND,
+};
+
+enum bk_status
+bk_gate_start(struct meta_gate *m, const char *hosts,
+    const struct bk_meta_config *config)
+{
+	int64_t wait = config->connect_timeout != 0 ? config->connect_timeout :
+						      BK_META_TIMEOUT;
+
+	m->connect_deadline =
+	    wait == BK_FOREVER ? BK_FOREVER : bk_clock_now() + wait;
+	m->timeout = config->session_timeout != 0 ? config->session_timeout :
+						    DEFAULT_TIMEOUT;
+	m->attempt_timeout = ATTEMPT_MIN;
+	m->dialer = (struct bk_dialer){.loop = m->q.loop,
+	    .config = &dialer_config,
+	    .arg = m,
+	    .security = {.trust = config->trust,
+		.envelope = &bk_gate_envelope,
+		.name = m->host,
+		.strict = true}};
+	m->next_host = m->hosts = strdup(hosts);
+	m->tick = bk_timer_new(m->q.loop, tick, m);
+	if (m->hosts == NULL || m->tick == NULL || sodium_init() == -1)
+		return (BK_ENOMEM);
+	bk_timer_set(m->tick, 0);
+	return (BK_OK);
+}
+
+void
+bk_gate_stop(struct meta_gate *m)
+{
+	say_goodbye(m);
+	bk_dialer_close(&m->dialer);
+	bk_loop_later_cancel(m->q.loop, process_input, m);
+	bk_timer_free(m->tick);
+}
