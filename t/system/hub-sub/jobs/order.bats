@@ -124,7 +124,7 @@ limit_of() {
 	printf 'c.%s m\n' {1..20} | hub-pub -i '%t %s'
 	start a hub-sub -s x --shared c.1
 	wait_until 60 test -s a.out
-	for mode in --attach --shared; do
+	for mode in --attach --shared --wait; do
 		run -75 sub -s x $mode --shared --in-order --drain --match 'c.*'
 		[ -z "$(sub --list -J | jq -r 'select(.per_topic) | .topic')" ]
 	done
