@@ -4,7 +4,7 @@
 # bats file_tags=root,slow
 # suite: ops
 
-# shellcheck disable=SC2016,SC2029,SC2154 # shells of the machines; variables of common.bash
+# shellcheck disable=SC2016,SC2029,SC2034,SC2154 # shells of the machines; variables of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/servers
