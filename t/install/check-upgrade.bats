@@ -336,6 +336,17 @@ refuses_each_line() {
 	accepts
 }
 
+@test "a worker whose command forwards the exact bytes needs an option for framing" {
+	put /etc/bk/sub-a.env 'COMMAND=curl --data-binary @- localhost'
+	put /etc/bk/sub-b.env 'COMMAND=hub-pub -w copy' 'OPTIONS=--raw'
+	put_script /etc/cron.daily/jobs <<-'END'
+		hub-sub -s x t -- sh -c 'date; bk-add --whole log'
+		hub-sub -s x --raw t -- hub-pub -w copy
+		hub-sub -s x t -- hub-pub copy; hub-pub -w t file
+	END
+	refuses /etc/bk/sub-a.env:1 /etc/cron.daily/jobs:1
+}
+
 @test "a daemon that serves other machines must have been told to" {
 	local told
 	put /etc/bk/config 'cluster zk://192.0.2.1:2181/bk'
