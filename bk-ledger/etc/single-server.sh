@@ -3,7 +3,7 @@
 # bk-cluster, and serves it to other machines through bk-gate.
 # shellcheck disable=SC2154 # variables of machines.sh and server-keys.sh
 
-gate_port=3182
+gate_port=3180
 
 # Sets $gate to the server's HOST:PORT, and $own_host.
 read_gate() {
@@ -37,7 +37,7 @@ listen_lines() {
 
 # further_bookie_lines STORE: each further bookie gets a port, which it then keeps.
 further_bookie_lines() {
-	local dir name scope port next=$gate_port
+	local dir name scope port next=3181
 	for dir in /var/lib/bk-bookied-*/; do
 		[ -d "$dir" ] || continue
 		name=${dir#/var/lib/bk-bookied-} && name=${name%/} && scope=bk-bookied@$name
