@@ -38,7 +38,7 @@ static struct {
 	struct bk_opt_list headers, cancel;
 	const char *line, *window, *keep, *wait, *hub, *keyring_file;
 	const char *delay, *at, *unique;
-	bool dry_run, probe, list, json, yes;
+	bool dry_run, probe, list, json, yes, lossy;
 } given;
 
 static struct bk_opt table[] = {
@@ -71,6 +71,7 @@ static struct bk_opt table[] = {
 	.help = "publish at WHEN, such as 'monday 09:00'"},
     {0, "unique", BK_OPT_TEXT, BK_OPT_BRIEF, &given.unique, .arg = "ID",
 	.help = "store one message for ID within ten minutes"},
+    BK_LOSSY_OPT(given.lossy),
     {0, "list", BK_OPT_FLAG, BK_OPT_BRIEF, &given.list,
 	.help = "list the topic's delayed messages"},
     {0, "cancel", BK_OPT_LIST, BK_OPT_BRIEF, &given.cancel, .arg = "IDS",
@@ -121,7 +122,7 @@ static const struct bk_program program = {
 };
 
 /*
- * Parse one retention rule of --keep. The unit selects the kind of limit: "10m"
+ * Parse one retention rule of --keep. The unit selects the kind of limit: "10min"
  * is an age, "10M" a size and "10" a message count. If two rules set the same
  * limit, the smaller value applies.
  */
@@ -136,7 +137,8 @@ parse_rule(const char *rule, struct bk_hub_retention *keep)
 	} else if (rule[strspn(rule, "0123456789. ")] == '\0') {
 		why = "has no unit";
 	} else if (bk_parse_time(rule, &n, &why) == 0) {
-		limit = &keep->age_ms;
+		if ((why = bk_limit_ambiguity(rule, BK_OPT_TIME)) == NULL)
+			limit = &keep->age_ms;
 		n /= BK_MS;
 	} else if (bk_parse_size(rule, &n, &ignored) == 0) {
 		limit = &keep->bytes;
@@ -405,6 +407,7 @@ options_parse(struct options *o, int argc, char **argv)
 
 	memset(o, 0, sizeof(*o));
 	o->yes = given.yes;
+	o->lossy = given.lossy;
 	parse_task(o);
 	parse_due(o);
 	parse_unique(o);

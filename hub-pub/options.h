@@ -36,7 +36,7 @@ struct options {
 	uint64_t unique_key;       /* the key of --unique, or 0 */
 	struct bk_printer printer; /* the output of --list */
 	struct bk_id_list cancel;
-	bool yes;
+	bool yes, lossy;
 	struct bk_hubs_config hubs;
 };
 

@@ -90,6 +90,21 @@ static const struct bk_hub_sub_events sub_events = {
     .ended = on_ended,
 };
 
+/* The header names the temporary subscription, which alone gets the message. */
+static int
+build_header(struct probe *p)
+{
+	struct bk_buf map = {0};
+	const bool ok = bk_hub_map_put(&map, bk_text_bytes("probe"),
+			    bk_text_bytes(p->text)) == 0 &&
+	    bk_hub_header_put(&p->header, bk_buf_content(&map)) == 0 &&
+	    (p->o->keyring == NULL ||
+		bk_hub_header_put_encrypted(&p->header) == 0);
+
+	bk_buf_fini(&map);
+	return (ok ? 0 : -1);
+}
+
 /* Subscribe, publish the test message and wait for it to arrive. */
 static enum bk_status
 run(struct probe *p)
@@ -127,7 +142,8 @@ probe(const struct options *o)
 	status = bk_hubs_open(&o->hubs, &events, &p, &p.hubs);
 	if (status != BK_OK)
 		return (bk_status_exit(status));
-	if (o->keyring != NULL && bk_hub_header_put_encrypted(&p.header) == -1)
+	bk_hub_set_publish_flags(p.hubs->hub, BK_PUB_PROBE);
+	if (build_header(&p) == -1)
 		status = BK_ENOMEM;
 	else
 		status = run(&p);

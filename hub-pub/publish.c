@@ -21,7 +21,8 @@ struct publish {
 	struct bk_ingest *feed;
 	struct builder builder; /* builds the messages to publish */
 	size_t npending;
-	bool has_delays; /* some message has a due time */
+	uint64_t nrefused; /* the messages that their topics would not keep */
+	bool has_delays;   /* some message has a due time */
 	/* True once the hub client exists and the main thread has taken over
 	 * signal handling. */
 	bool running;
@@ -214,15 +215,22 @@ cause_of(const struct publish *p, enum bk_status status)
 		return (BK_HUB_NO_UNIQUE);
 	if (status == BK_EBADREQ && p->has_delays)
 		return (BK_HUB_NO_DELAYS);
+	if (status == BK_EUNSEALED)
+		return (
+		    "the topic's subscriptions accept only encrypted messages; give the key with --seal KEYFILE");
 	return (bk_hubs_status_text(p->hubs, status));
 }
 
 static void
 fail(struct publish *p, enum bk_status status)
 {
+	struct bk_bytes name = status == BK_EUNSEALED ?
+	    bk_hub_published_topic(p->hubs->hub) :
+	    bk_text_bytes(p->o->feed.target);
+
 	if (!p->failed)
-		bk_log(BK_LOG_ERROR, "%s: %s", p->o->feed.target,
-		    cause_of(p, status));
+		bk_log(BK_LOG_ERROR, "%.*s: %s", (int)name.len,
+		    (const char *)name.data, cause_of(p, status));
 	p->failed = true;
 	bk_ingest_failed(p->feed, status);
 }
@@ -249,8 +257,26 @@ mark_stored(const struct bk_pending_items *pending, uintptr_t tag, size_t n,
 	}
 }
 
-/* Mark `n` messages as stored, and remove the stored messages from the front of
- * the pending queue. */
+/* Remove the messages that have a result from the front of the pending queue. Those
+ * before the number `end` are known to be stored. */
+static void
+pop_finished(struct publish *p, uint64_t end)
+{
+	struct bk_pending_items *pending = bk_ingest_pending(p->feed);
+
+	for (;; end++) {
+		while (end < bk_pending_pushed(pending) &&
+		    bk_pending_at(pending, end)->stored)
+			end++;
+		bk_ingest_pop_many(p->feed,
+		    (size_t)(end - bk_pending_popped(pending)));
+		if (end == bk_pending_pushed(pending) ||
+		    !bk_pending_at(pending, end)->refused)
+			return;
+		bk_ingest_pop_refused(p->feed, BK_ENOTKEPT);
+	}
+}
+
 static void
 on_stored(void *arg, uintptr_t tag, size_t n, uint64_t id)
 {
@@ -264,11 +290,24 @@ on_stored(void *arg, uintptr_t tag, size_t n, uint64_t id)
 		end += n;
 	else
 		mark_stored(pending, tag, n, id);
-	while (end < bk_pending_pushed(pending) &&
-	    bk_pending_at(pending, end)->stored)
-		end++;
-	bk_ingest_pop_many(p->feed, (size_t)(end - first));
+	pop_finished(p, end);
 	count_responses(p, n);
+}
+
+/* The input may have other topics, or a subscriber may still come, so the run goes on. */
+static void
+on_refused(struct publish *p, uintptr_t tag)
+{
+	struct bk_pending_items *pending = bk_ingest_pending(p->feed);
+	struct bk_bytes topic = bk_hub_published_topic(p->hubs->hub);
+
+	if (p->nrefused++ == 0)
+		bk_log(BK_LOG_ERROR,
+		    "%.*s: the topic has no subscriber and no retention rule, so it refuses messages; "
+		    "first subscribe, run 'hub-pub --keep RULE TOPIC', or give --lossy",
+		    (int)topic.len, (const char *)topic.data);
+	bk_pending_at(pending, tag)->refused = true;
+	pop_finished(p, bk_pending_popped(pending));
 }
 
 static void
@@ -280,8 +319,12 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		on_stored(p, (uintptr_t)tag, 1, id);
 		return;
 	}
-	p->sent |= status != BK_EUNREACHABLE && status != BK_EOLDHUB;
-	fail(p, status);
+	if (status == BK_ENOTKEPT) {
+		on_refused(p, (uintptr_t)tag);
+	} else {
+		p->sent |= status != BK_EUNREACHABLE && status != BK_EOLDHUB;
+		fail(p, status);
+	}
 	count_responses(p, 1);
 }
 
@@ -344,6 +387,8 @@ run(struct publish *p)
 		bk_hub_allow_growth(p->hubs->hub,
 		    WINDOW_MAX / (keeps_input ? 2 : 1));
 	}
+	if (status == BK_OK && !p->o->lossy)
+		bk_hub_set_publish_flags(p->hubs->hub, BK_PUB_MUST_KEEP);
 	bk_ingest_opened(p->feed, status);
 	p->running = status == BK_OK;
 	if (!p->running)
@@ -371,6 +416,9 @@ publish(const struct options *o)
 	if (status != 0)
 		return (status);
 	run(&p);
+	if (p.nrefused > 1)
+		bk_log(BK_LOG_ERROR, "%s: %llu messages were refused",
+		    o->feed.target, (unsigned long long)p.nrefused);
 	status = bk_ingest_finish(p.feed);
 	if (status == EX_TEMPFAIL && p.failed && !p.sent && p.npending == 0)
 		status = EX_UNAVAILABLE;

@@ -77,6 +77,14 @@ parse_operands(struct options *o, char **operands, int n)
 		o->topic = bk_topic_argument(operands[0], false);
 }
 
+static void
+complete_defaults(struct options *o, const struct bk_program *program)
+{
+	bk_memory_fit_default(program, 1);
+	o->is_peer_keep_default =
+	    bk_opt_find(program, "peer-keep")->origin == BK_FROM_DEFAULT;
+}
+
 /* Parse the options into `o`, which already holds the defaults. `reloaded` is
  * NULL except for a reload. The option tables are static, because the option
  * parser keeps pointers to them for reporting later usage errors. */
@@ -174,11 +182,11 @@ parse(struct options *o, struct bk_common *reloaded)
 		int result = bk_reload_options(&program, argument_count,
 		    arguments, reloaded);
 
-		bk_memory_fit_default(&program, 1);
+		complete_defaults(o, &program);
 		return (result);
 	}
 	first = bk_opt_parse(&program, argument_count, arguments);
-	bk_memory_fit_default(&program, 1);
+	complete_defaults(o, &program);
 	bk_reload_init(&program, live);
 	if (unlinked.n > 1)
 		bk_usage(

@@ -21,6 +21,7 @@ struct options {
 	const char *peer_address;
 	/* How long messages are kept for a lagging remote region, in ns. */
 	int64_t peer_keep;
+	bool is_peer_keep_default;
 	/* Bytes per shard to keep for a lagging remote region; 0 means no
 	 * limit. */
 	int64_t peer_keep_size;

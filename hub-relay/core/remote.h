@@ -49,6 +49,10 @@ struct remote {
 struct remotes {
 	LIST_HEAD(, remote) all;
 	int64_t keep_ms; /* how long messages are kept for a lagging region */
+	bool is_keep_default; /* The user has not set --peer-keep. */
+	/* A shard sets the first flag every second while only free space keeps a backlog.
+	 * The hub then maintains the second; see bookie_probe_lacks_space(). */
+	bool needs_space_check, is_short_of_space;
 	/* Bytes per shard to keep for a lagging region; 0 means no limit. */
 	uint64_t keep_bytes;
 };

@@ -120,6 +120,7 @@ apply(struct peer_sync *p)
 	}
 	warn_of_limits(p, limits);
 	p->hub->remotes->keep_ms = limits->keep_ms;
+	p->hub->remotes->is_keep_default = limits->is_keep_default;
 	p->hub->remotes->keep_bytes = (uint64_t)limits->keep_bytes;
 	warn_of_unlinked(p->hub->remotes);
 }
@@ -138,6 +139,7 @@ set_own(struct peer_sync *p, const struct options *o)
 	bk_buf_fini(&p->own.peers);
 	p->own.peers = peers;
 	p->own.keep_ms = o->peer_keep / BK_MS;
+	p->own.is_keep_default = o->is_peer_keep_default;
 	p->own.keep_bytes = o->peer_keep_size;
 	p->is_stored = false;
 	return (BK_OK);

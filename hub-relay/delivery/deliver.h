@@ -28,7 +28,7 @@
  * or longer.
  */
 #define UNSTORED_MAX 10000
-#define UNSTORED_ADAPTIVE_MAX (1000000 - BK_HUB_GROWN_WINDOW_MAX)
+#define UNSTORED_ADAPTIVE_MAX 750000
 #define UNSTORED_AGE (2 * BK_SECOND)
 
 struct deliver;    /* the delivery state of one shard */

@@ -16,6 +16,7 @@
 #define PROBE_TICKS 2 /* the interval between probes while a quorum responds */
 /* A bookie no longer counts after this many ticks of failures or stalls. */
 #define SILENT_TICKS 3
+#define SPACE_TICKS 10 /* the interval between queries for disk space */
 #define STALL_MIN (500 * BK_MS)
 #define PROGRESS_MEMORY (2 * BK_SECOND)
 
@@ -27,6 +28,8 @@ struct target {
 	enum bk_status failure; /* of the latest probe, or BK_OK */
 	unsigned silence;       /* in ticks */
 	bool is_writable, is_on_demand;
+	uint64_t space_ticket; /* the outstanding query for disk space, or 0 */
+	bool lacks_space;
 	char id[];
 };
 
@@ -152,6 +155,7 @@ static void
 remove_target(struct target *t)
 {
 	bk_env_cancel(t->probe->client->env, &t->ticket);
+	bk_env_cancel(t->probe->client->env, &t->space_ticket);
 	LIST_REMOVE(t, link);
 	free(t);
 }
@@ -244,6 +248,42 @@ bool
 bookie_probe_has_any(const struct bookie_probe *p)
 {
 	return (p->has_any);
+}
+
+static void
+on_space(void *arg, const struct bk_response *resp)
+{
+	const unsigned both = BK_RESP_TOTAL | BK_RESP_FREE;
+	struct target *t = arg;
+
+	t->space_ticket = 0;
+	t->lacks_space = resp->status == BK_OK &&
+	    (resp->present & both) == both &&
+	    resp->free_space < resp->total_space / 5 - resp->reserved_space / 5;
+}
+
+bool
+bookie_probe_lacks_space(struct bookie_probe *p, bool is_needed)
+{
+	static const struct bk_request info = {.op = BK_OP_BOOKIE_INFO,
+	    .version = 3,
+	    .requested_info = BK_INFO_TOTAL | BK_INFO_FREE | BK_INFO_RESERVED};
+	struct bk_env *env = p->client->env;
+	bool lacks_space = false;
+	struct target *t;
+
+	LIST_FOREACH(t, &p->targets, link) {
+		if (!is_needed) {
+			bk_env_cancel(env, &t->space_ticket);
+			t->lacks_space = false;
+		} else if (t->space_ticket == 0 &&
+		    p->ticks % SPACE_TICKS == 0) {
+			t->space_ticket = env->ops->send(env, t->peer, &info,
+			    TIMEOUT, on_space, t);
+		}
+		lacks_space |= t->lacks_space;
+	}
+	return (lacks_space);
 }
 
 unsigned

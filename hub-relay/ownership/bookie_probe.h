@@ -35,6 +35,9 @@ bool bookie_probe_has_quorum(const struct bookie_probe *p);
 unsigned bookie_probe_outage(const struct bookie_probe *p);
 /* Return whether any bookie responds, so that reading may be possible. */
 bool bookie_probe_has_any(const struct bookie_probe *p);
+/* Return whether a bookie has reported that less than a fifth of its space is free. Call
+ * this once a second. Bookies are queried only while `is_needed` is true. */
+bool bookie_probe_lacks_space(struct bookie_probe *p, bool is_needed);
 /* Return the most ticks for which a registered bookie has not responded. */
 unsigned bookie_probe_longest_silence(const struct bookie_probe *p);
 

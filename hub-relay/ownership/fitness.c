@@ -6,6 +6,7 @@
  * so no shard moves.
  */
 #include "base/log/log.h"
+#include "hub-relay/core/remote.h"
 #include "hub-relay/ownership/ownership_impl.h"
 #include "loop/rpc/rpc.h"
 
@@ -287,6 +288,18 @@ check_partition(struct ownership *o, bool has_failed)
 		fitness_restored(o, PARTITION_TICKS);
 }
 
+static void
+check_space(struct ownership *o)
+{
+	struct remotes *rs = o->hub->remotes;
+
+	if (rs == NULL)
+		return;
+	rs->is_short_of_space =
+	    bookie_probe_lacks_space(o->bookies, rs->needs_space_check);
+	rs->needs_space_check = false;
+}
+
 void
 fitness_tick(struct ownership *o)
 {
@@ -303,6 +316,7 @@ fitness_tick(struct ownership *o)
 		writes = WRITES_FAILING;
 	o->entries_stored = o->hub->latency.store.count;
 	bookie_probe_tick(o->bookies, writes);
+	check_space(o);
 	check_partition(o, has_failed);
 	check_reachability(o);
 	if ((ownership_has_bookies(o) && !o->is_stalled) ||

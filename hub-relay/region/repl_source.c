@@ -189,6 +189,13 @@ repl_source_resume(struct repl_source *f)
 }
 
 static void
+send_gap(struct repl_source *f)
+{
+	flush_items(f, false);
+	repl_source_send(f, &(struct region_msg){.more = true});
+}
+
+static void
 report_gap(struct repl_source *f)
 {
 	bk_log(BK_LOG_WARNING,
@@ -196,8 +203,7 @@ report_gap(struct repl_source *f)
 	    "they were replicated; that region will not receive their "
 	    "messages",
 	    f->remote->name, claim_shard(f->rp->claim));
-	flush_items(f, false);
-	repl_source_send(f, &(struct region_msg){.more = true});
+	send_gap(f);
 }
 
 /* End the replication stream because the local log cannot be read, and send the
@@ -286,6 +292,17 @@ repl_sources_tick(struct replication *rp)
 			repl_source_resume(f);
 		else
 			repl_source_end(f, BK_HUB_UNEXPECTED, LINK_NO_PEER);
+}
+
+void
+repl_sources_report_discard(struct replication *rp,
+    const struct region_state *region)
+{
+	struct repl_source *f;
+
+	LIST_FOREACH(f, &rp->sources, of_shard)
+		if (f->region == region)
+			send_gap(f);
 }
 
 bool

@@ -53,6 +53,8 @@ struct region_state {
 	 * remote region. */
 	/* The remote region has stored the local log up to this position. */
 	struct bk_shard_position confirmed;
+	/* A backlog before `confirmed` was discarded, and the region may not know yet. */
+	bool has_discarded;
 	/* When the remote region began to lag, or last made progress since then (Unix
 	 * time in ms), or 0 if it is not lagging. */
 	int64_t behind_ms;

@@ -61,6 +61,9 @@ void repl_sources_stored(struct replication *rp,
 /* Resume each outgoing stream, or end it if its region is no longer
  * configured. */
 void repl_sources_tick(struct replication *rp);
+/* Tell a region, if it has a stream, that its backlog was discarded. */
+void repl_sources_report_discard(struct replication *rp,
+    const struct region_state *region);
 /* Return true if a stream to this region exists. */
 bool repl_sources_serve(const struct replication *rp,
     const struct region_state *region);

@@ -151,8 +151,8 @@ bool shard_has_local_subscribers(const struct shard *s, uint32_t topic);
 bool shard_patterns_match(const struct shard *s, struct bk_bytes topic);
 void shard_each_pattern(const struct shard *s,
     void (*fn)(void *arg, const struct pattern *p), void *arg);
-/* Send a warning text to every connected subscriber, except Apache clients,
- * whose protocol has no such message. */
-void shard_notify_subscribers(struct shard *s, const char *text);
+/* Send a warning text to every connected subscriber, and warn the others when they
+ * connect. The protocol of Apache's clients has no such message. */
+void shard_report_remote_loss(struct shard *s, const char *text);
 
 #endif

@@ -368,12 +368,6 @@ shard_free(struct shard *s)
 	free(s);
 }
 
-void
-shard_notify_subscribers(struct shard *s, const char *text)
-{
-	deliver_notice_all(s->deliver, text);
-}
-
 bool
 shard_full(const struct shard *s)
 {

@@ -403,8 +403,10 @@ producers_find_unique(const struct producers *p, uint32_t topic,
 		return (UNIQUE_FREE);
 	q = &p->unique->items[i];
 	*id = q->numbers.id;
-	if (q->numbers.first == number)
+	if (((q->numbers.first ^ number) & ~UNIQUE_DELAYED) == 0)
 		return (UNIQUE_RESENT);
+	if (((q->numbers.first ^ number) & UNIQUE_DELAYED) != 0)
+		*id = 0;
 	return (idle_seconds(q, clock) > BK_HUB_PRODUCER_EXPIRY_S ?
 		UNIQUE_FREE :
 		UNIQUE_TAKEN);

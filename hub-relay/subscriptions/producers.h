@@ -40,12 +40,16 @@ void producers_free(struct producers *p);
  * message id, or 0 if the number is too old for the id to be known. */
 bool producers_seen(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number, uint64_t *id);
+/* Delayed messages have ids of their own. This table tells them from message ids by a bit
+ * that it adds to the sequence number of a delayed message with a unique id. */
+#define UNIQUE_DELAYED (UINT64_C(1) << 63)
 enum unique_use {
 	UNIQUE_FREE,
 	UNIQUE_RESENT, /* This very request has stored its message. */
 	UNIQUE_TAKEN,  /* Another request used the id in the last 10 minutes. */
 };
-/* Look up the unique id of a request. Unless it is free, *id is the stored message's id. */
+/* Look up the unique id of a request. Unless it is free, *id is the stored message's id,
+ * or 0 if only one of the two messages is delayed. */
 enum unique_use producers_find_unique(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number, struct retention_clock clock,
     uint64_t *id);

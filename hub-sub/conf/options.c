@@ -659,6 +659,7 @@ options_parse(struct options *o, int argc, char **argv)
 	o->wait = given.wait != NULL;
 	o->wait_for = bk_opt_wait(given.wait);
 	o->keyring = bk_keyring_load(given.keyring_file);
+	o->prefs.is_encrypted = o->keyring != NULL;
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,

@@ -117,6 +117,11 @@ static const struct entry table[BK_NSTATUS] = {
     [BK_EOLDHUB] = {"EOLDHUB",
 	"the hub's release is older than 0.7.0 (stop all hubs, then upgrade them)",
 	"the hub's release is older than 0.7.0", EX_PROTOCOL},
+    [BK_ENOTKEPT] = {"ENOTKEPT",
+	"the topic has no subscriber and no retention rule", NULL, EX_NOINPUT},
+    [BK_EUNSEALED] = {"EUNSEALED",
+	"the topic's subscriptions accept only encrypted messages", NULL,
+	EX_NOPERM},
 };
 
 static const struct entry *

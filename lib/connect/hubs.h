@@ -20,6 +20,11 @@
 	    .arg = "ADDR,...", \
 	    .help = "hubs to use: tcp://HOST:PORT or unix:PATH", \
 	    .env = "HUB"}
+/* The entry for --lossy, with a bool variable. */
+#define BK_LOSSY_OPT(flag) \
+	{0, "lossy", BK_OPT_FLAG, BK_OPT_CONFIG | BK_OPT_BRIEF, .value = &(flag), \
+	    .help = "publish even if nobody will get the message", \
+	    .env = "BK_LOSSY"}
 /* clang-format on */
 
 /* Warn about the common options on the command line that a client of the hubs does not

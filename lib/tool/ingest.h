@@ -175,6 +175,9 @@ void bk_ingest_pop(struct bk_ingest *f);
 /* Remove the `n` oldest entries or messages from the pending queue, as `n`
  * calls of bk_ingest_pop() would. */
 void bk_ingest_pop_many(struct bk_ingest *f, size_t n);
+/* Move the oldest item, which the destination has refused, to the --unacked file. The
+ * run continues, and then exits for `status` unless it has another error. */
+void bk_ingest_pop_refused(struct bk_ingest *f, enum bk_status status);
 /* Drop all entries or messages that were read but are not acknowledged. A
  * program that supplies its own input through ops.next() calls this before it
  * seeks to another position in that input. */

@@ -95,7 +95,7 @@ exit_status(const struct bk_ingest *f)
 		return (f->bad);
 	if (f->output_error != 0)
 		return (EX_IOERR);
-	return (f->has_rest ? EX_TEMPFAIL : EX_OK);
+	return (f->has_rest ? EX_TEMPFAIL : bk_status_exit(f->refused));
 }
 
 static void

@@ -48,7 +48,8 @@ struct bk_ingest {
 	uint64_t bytes_waiting, bytes_stored;
 	/* The first error from storing the input, or BK_OK. */
 	enum bk_status failed;
-	enum bk_status closed; /* The result of ops.close(). */
+	enum bk_status refused; /* See bk_ingest_pop_refused(), or BK_OK. */
+	enum bk_status closed;  /* The result of ops.close(). */
 
 	/* True if some input is not stored at the end of the run. `source` and
 	 * `number` then locate the first such entry or message. */

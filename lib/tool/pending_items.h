@@ -26,6 +26,7 @@ struct bk_pending_item {
 	/* True once this entry or message is acknowledged. Earlier ones may
 	 * still be unacknowledged. */
 	bool stored;
+	bool refused; /* Like `stored`, for bk_ingest_pop_refused(). */
 };
 
 /* The fields are private. The struct is defined in this header only so that the

@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "hub-relay/delays/codec.h"
+#include "wire/hedwig/hedwig_unique.h"
 
 #include <sys/param.h>
 
@@ -26,7 +27,9 @@ add(struct shard *s, const struct record *r, struct bk_hub_due due,
 		return (-1);
 	if (r->producer == 0)
 		return (0);
-	return (producers_record(s->producers, r->topic, r->producer, r->number,
+	return (producers_record(s->producers, r->topic, r->producer,
+	    bk_hub_is_unique(r->number) ? r->number | UNIQUE_DELAYED :
+					  r->number,
 	    r->id, r->time_ms));
 }
 

@@ -201,7 +201,8 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 		return (true);
 	if (p != NULL)
 		old = match_prefs(s, p);
-	if (!prefs_merge(s, old, &q->m.prefs, &merged)) {
+	if (!prefs_merge(s, old, &q->m.prefs,
+		p == NULL || (q->m.flags & BK_MATCH_WATCH) != 0, &merged)) {
 		refuse(q, BK_HUB_DOWN, "the hub is out of memory");
 		return (false);
 	}

@@ -55,10 +55,11 @@ use_prefs(struct resume *q, const struct sub *sub)
 		return (q->same_prefs);
 	q->prefs = sub->prefs;
 	old = topics_prefs(q->s->topics, sub);
-	q->same_prefs = prefs_merge(q->s, old, &q->r->prefs, &merged) &&
+	q->same_prefs = prefs_merge(q->s, old, &q->r->prefs, true, &merged) &&
 	    bk_bytes_equal(bk_buf_content(&q->s->scratch), old) &&
 	    bk_hub_prefs_decode(old, &stored) == BK_OK &&
-	    stored.pause_ms == 0; /* only SUBSCRIBE reports a pause */
+	    /* Only SUBSCRIBE reports a pause or a loss. */
+	    stored.pause_ms == 0 && !stored.has_remote_loss;
 	if (q->same_prefs)
 		prefs_apply(&stored, &q->r->prefs, &q->params);
 	return (q->same_prefs);

@@ -31,6 +31,7 @@ struct bk_api_settings {
 	enum bk_digest_type digest;
 	struct bk_password password;
 	bool has_password;
+	bool is_lossy;
 	struct bk_keyring *keyring;
 	/* This struct owns `password_file`, and `keyring` if `owns_keyring` is true. Other
 	 * values are inherited from the connection. */

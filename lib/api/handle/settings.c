@@ -29,6 +29,7 @@ struct texts {
 	{0, "window", BK_OPT_INT, .value = &(s)->window, .min = 1, \
 	    .max = BK_API_WINDOW_MAX}, \
 	{0, "digest", BK_OPT_TEXT, BK_OPT_CONFIG, .value = &(t).digest}, \
+	BK_LOSSY_OPT((s)->is_lossy), \
 	BK_PASSWORD_OPT((t).password_file), \
 	BK_KEYRING_OPT((t).keyring_file, NULL)
 /* clang-format on */

@@ -39,12 +39,15 @@ encrypt_body(struct bk_keyring *keyring, struct outgoing *m,
 
 /* Like bk_hub_publish_unique(), but encrypt the body if there are keys. */
 static int
-publish(struct bk_connection *c, struct bk_keyring *keyring, struct outgoing m,
-    struct bk_api_receiver *r)
+publish(struct bk_connection *c, const struct bk_api_settings *settings,
+    struct outgoing m, struct bk_api_receiver *r)
 {
+	struct bk_keyring *keyring = settings->keyring;
 	struct bk_buf header = {0};
 	int result = -1, error = ENOMEM;
 
+	bk_hub_set_publish_flags(c->hubs->hub,
+	    settings->is_lossy ? 0 : BK_PUB_MUST_KEEP);
 	if (keyring == NULL || encrypt_body(keyring, &m, &header) == 0) {
 		result = bk_hub_publish_unique(c->hubs->hub, m.topic, m.body,
 		    m.header, m.due, m.unique_key, r);
@@ -61,6 +64,12 @@ static const char *
 cause_of(const struct bk_connection *c, const struct bk_api_receiver *r,
     enum bk_status status)
 {
+	if (status == BK_ENOTKEPT)
+		return (
+		    "the topic has no subscriber and no retention rule; first subscribe, or use the setting lossy");
+	if (status == BK_EUNSEALED)
+		return (
+		    "the topic's subscriptions accept only encrypted messages; use the setting seal");
 	return (status == BK_EBADREQ && r->has_delayed ?
 		BK_HUB_NO_DELAYS :
 		bk_api_hubs_text(c, c->hubs, status));
@@ -72,7 +81,8 @@ outcome_of(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_EACCESS ||
 		    status == BK_ETOOBIG || status == BK_EBADREQ ||
-		    status == BK_EMOVED || status == BK_EOLDHUB ?
+		    status == BK_EMOVED || status == BK_EOLDHUB ||
+		    status == BK_ENOTKEPT || status == BK_EUNSEALED ?
 		BK_NOT_STORED :
 		BK_UNKNOWN);
 }
@@ -114,7 +124,7 @@ send_message(struct bk_api_call *call, struct bk_api_receiver *r)
 	    bk_api_hub_extension(c) == 0)
 		return (fail_message(call, BK_NOT_STORED,
 		    "timed out waiting for earlier messages"));
-	while (publish(c, c->settings.keyring, out, r) == -1) {
+	while (publish(c, &c->settings, out, r) == -1) {
 		if (errno != EAGAIN)
 			return (
 			    bk_api_fail(call->why, BK_SYSTEM, "out of memory"));
@@ -257,7 +267,7 @@ add(struct bk_appender *a, struct bk_payloads *more, int64_t *ledger)
 	m.body = (struct bk_bytes){entry.data + size, entry.len - size};
 	*ledger = -1;
 	more->count = 1;
-	return (publish(a->c, a->settings.keyring, m, a->receiver));
+	return (publish(a->c, &a->settings, m, a->receiver));
 }
 
 static void

@@ -121,6 +121,7 @@ attach(struct bk_api_call *call, struct bk_subscription *s,
 	    .name = *name,
 	    .force = (call->flags & BK_FENCE) != 0,
 	    .window = s->window.size,
+	    .is_encrypted = s->inbox.settings.keyring != NULL,
 	    .topic_size = sizeof(struct bk_api_topic),
 	};
 	enum bk_status status;
@@ -190,6 +191,7 @@ open_subscription(struct bk_api_call *call)
 	    (result = bk_api_consumer_check(call, BK_FENCE | BK_PATTERN,
 		 &name)) != BK_OK)
 		return (result);
+	start.prefs.is_encrypted = s->inbox.settings.keyring != NULL;
 	if ((result = prepare(call, s)) != BK_OK ||
 	    (result = bk_api_consumer_start(call, s->hubs, &name, start)) !=
 		BK_OK ||

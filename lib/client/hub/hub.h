@@ -65,15 +65,16 @@ struct bk_hub_events {
 	 * - EOLDHUB: the hub's feature level is too low; nothing was sent.
 	 * - EOUTCOME: the message may or may not be stored.
 	 * - ETOOBIG, EBADREQ: the message is too large or malformed.
+	 * - ENOTKEPT: the message has BK_PUB_MUST_KEEP, and nobody would get it.
+	 * - EUNSEALED: the topic accepts only encrypted messages.
 	 */
 	void (*published)(void *arg, void *tag, enum bk_status status,
 	    uint64_t id);
 	/* Called instead of published() for `n` stored messages whose tags and
 	 * ids count up from `tag` and `id`. May be NULL. */
 	void (*published_run)(void *arg, uintptr_t tag, size_t n, uint64_t id);
-	/* Called when a hub reports that it will not keep a published message,
-	 * because the topic has neither a subscriber nor a retention policy.
-	 * Called at most once. May be NULL. */
+	/* Called if a hub that does not know BK_PUB_MUST_KEEP reports that it will not
+	 * keep a message with that flag. Called at most once. May be NULL. */
 	void (*not_kept)(void *arg, struct bk_bytes topic);
 	/* Called when publishing may resume after bk_hub_publish() failed with
 	 * EAGAIN. */
@@ -130,6 +131,9 @@ bool bk_hub_is_stalled(const struct bk_hub *h);
  * for a slow connection, or 0. A caller extends its own time limit by that much. */
 int64_t bk_hub_time_left(const struct bk_hub *h, int64_t limit);
 
+/* Give these BK_PUB_* flags to the messages that are published from now on. Initially
+ * there are none. Hubs that do not know a flag ignore it. */
+void bk_hub_set_publish_flags(struct bk_hub *h, unsigned flags);
 /* Publish a message. The messages of one event loop iteration are sent in
  * batches. `header` is an encoded MessageHeader or empty. The data is
  * copied, and `tag` is passed to published(). Return 0, or -1 with errno EAGAIN
@@ -137,6 +141,8 @@ int64_t bk_hub_time_left(const struct bk_hub *h, int64_t limit);
  * limit in hedwig.h is exceeded) or ENOMEM. */
 int bk_hub_publish(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes body, struct bk_bytes header, void *tag);
+/* During published(), return the message's topic. */
+struct bk_bytes bk_hub_published_topic(const struct bk_hub *h);
 /* Publish further messages to the same topic, directly after a successful
  * bk_hub_publish(). This is faster than one call per message. Add as many of
  * the `n` bodies as fit into the batch that holds the previous message, and
@@ -282,11 +288,8 @@ bool bk_hub_unpark_next(struct bk_hub *h);
 int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
 /*
- * Make sure that a topic retains its messages until they are consumed. If no
- * existing subscription retains them, create a subscription named `subscriber`.
- * If the topic has a retention policy, the call succeeds even without
- * permission to subscribe. cb gets BK_OK or the error. Return 0, or -1 with
- * errno.
+ * Create the subscription `subscriber` unless it exists, without attaching to it.
+ * cb gets BK_OK or the error. Return 0, or -1 with errno.
  */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);

@@ -71,6 +71,7 @@ struct bk_subscriber_params {
 	uint32_t window;    /* It replaces the stored one; 0 means no limit. */
 	bool has_per_topic; /* These two are as in bk_hub_prefs. */
 	uint32_t per_topic;
+	bool is_encrypted; /* as in bk_hub_prefs */
 	/* The size of the owner's struct, which is zeroed. */
 	size_t topic_size;
 	/* If this is not NULL, `name`, the preferences and ready() are unused. */

@@ -39,7 +39,9 @@ encode(const struct bk_hub_peers *p, struct bk_buf *out)
 
 	if (bk_hub_info_encode(&p->hub, out) == -1 ||
 	    bk_buf_printf(out, "keep-ms %" PRId64 "\nkeep-bytes %" PRId64 "\n",
-		p->keep_ms, p->keep_bytes) == -1)
+		p->keep_ms, p->keep_bytes) == -1 ||
+	    (p->is_keep_default &&
+		bk_buf_printf(out, "keep-default 1\n") == -1))
 		return (-1);
 	for (size_t i = 0; i < bk_buf_len(&p->peers); i += strlen(all + i) + 1)
 		if (put_peer(all + i, out) == -1)
@@ -62,6 +64,8 @@ decode(struct bk_bytes text, struct bk_hub_peers *p)
 			p->keep_ms = bk_digits_value(value);
 		else if (strcmp(line, "keep-bytes") == 0)
 			p->keep_bytes = bk_digits_value(value);
+		else if (strcmp(line, "keep-default") == 0)
+			p->is_keep_default = strcmp(value, "1") == 0;
 		else if (strcmp(line, "peer") == 0 &&
 		    bk_buf_put(&p->peers, value, strlen(value) + 1) == -1)
 			status = BK_ENOMEM;

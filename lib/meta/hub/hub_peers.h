@@ -3,7 +3,7 @@
  *
  * A hub that names any has the persistent node "ROOT-bk/peers/ID". It holds the
  * hub's registration (see hub_tree.h), followed by the lines "keep-ms N",
- * "keep-bytes N" and one line "peer NAME=ADDRESS" for each address.
+ * "keep-bytes N", perhaps "keep-default 1", and one line "peer NAME=ADDRESS" for each address.
  */
 #ifndef BK_HUB_PEERS_H
 #define BK_HUB_PEERS_H
@@ -13,6 +13,7 @@
 struct bk_hub_peers {
 	struct bk_hub_info hub;
 	int64_t keep_ms, keep_bytes; /* --peer-keep and --peer-keep-size */
+	bool is_keep_default;        /* The user has not set --peer-keep. */
 	/* The values of --peer, each followed by a NUL. */
 	struct bk_buf peers;
 	int32_t version; /* the version of the node when it was read */

@@ -38,6 +38,8 @@ bk_hub_prefs_write(const struct bk_hub_prefs *prefs, uint8_t *p)
 		    prefs->per_topic);
 	p = bk_hub_put_nonzero(p, F_PREFS_KEEPS_PER_TOPIC,
 	    prefs->keeps_per_topic);
+	p = bk_hub_put_nonzero(p, F_PREFS_ENCRYPTED, prefs->is_encrypted);
+	p = bk_hub_put_nonzero(p, F_PREFS_REMOTE_LOSS, prefs->has_remote_loss);
 	p = bk_hub_put_nonzero(p, F_PREFS_PAUSE, (uint64_t)prefs->pause_ms);
 	return (bk_hub_put_nonzero(p, F_PREFS_PAUSED_AT,
 	    (uint64_t)prefs->paused_at_ms));
@@ -97,6 +99,10 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
 			    (int64_t)MIN(f.varint, (uint64_t)BK_HUB_DUE_MAX);
 		} else if (bk_pb_is(&f, F_PREFS_PARTS, BK_PB_BYTES)) {
 			p->parts = f.bytes;
+		} else if (bk_pb_is(&f, F_PREFS_ENCRYPTED, BK_PB_VARINT)) {
+			p->is_encrypted = f.varint != 0;
+		} else if (bk_pb_is(&f, F_PREFS_REMOTE_LOSS, BK_PB_VARINT)) {
+			p->has_remote_loss = f.varint != 0;
 		}
 	}
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);

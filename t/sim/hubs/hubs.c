@@ -15,8 +15,8 @@ static bool
 is_false_alarm(const struct world *w, const char *warning)
 {
 	static const char *const losses[] = {"may be missing",
-	    "lost ledger entries", "will not be sent", "--restored",
-	    "--lose-entries"};
+	    "lost ledger entries", "lost or discarded", "will not be sent",
+	    "--restored", "--lose-entries"};
 
 	FOREACH(text, losses, sizeof(losses) / sizeof(*losses))
 		if (strstr(warning, *text) != NULL)

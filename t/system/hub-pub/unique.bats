@@ -35,6 +35,21 @@ stored() { timeout 120 hub-sub -s x --drain orders | xargs; }
 	[ "$(metric h1 duplicates)" = 3 ]
 }
 
+@test "a repeat gets no id if only one of the two messages is delayed" {
+	local signal
+	queue
+	hub-pub --unique now -m x orders
+	hub-pub --unique later --delay 1d -m x orders
+	for signal in KILL TERM ''; do
+		[ "$(hub-pub --unique now --delay 1d -m x -o %i orders)" = 0 ]
+		[ "$(hub-pub --unique later -m x -o %i orders)" = 0 ]
+		[ "$(hub-pub --unique later --delay 1h -m x -o %i orders)" = 1 ]
+		[ -z "$signal" ] || { stop h1 "$signal" && start_hub h1; }
+	done
+	run -0 hub-pub -v --unique later -m x orders
+	[[ $output = *'is a repeat'* && $output != *'message 1'* ]]
+}
+
 @test "more than one message or an empty id stores nothing, and leaves the id free" {
 	queue
 	run -64 hub-pub --unique '' -m x orders

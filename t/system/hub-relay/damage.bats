@@ -229,7 +229,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	in_region ams give_up
 	await_text sub.out after
 	[ "$(cat sub.out)" = $'before\nafter' ]
-	grep -q 'region ams lost ledger entries' sub.log
+	grep -q 'region ams lost or discarded messages' sub.log
 	grep -q 'region fra: .* entries were lost' ams-h1.log
 }
 

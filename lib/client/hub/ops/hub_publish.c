@@ -2,8 +2,8 @@
  * hub_publish.c - publishes messages.
  *
  * Each message is copied and kept until its response arrives. It joins the last
- * request of its route if that request has the same topic and due time, and has not
- * been sent. If the hub does not support such batches, each message is sent as a
+ * request of its route if that request has the same topic, flags and due time, and has
+ * not been sent. If the hub does not support such batches, each message is sent as a
  * request of its own. A message with a unique id always gets its own request.
  */
 #include "client/hub/hub_impl.h"
@@ -45,6 +45,18 @@ bk_hub_allow_growth(struct bk_hub *h, size_t max_bytes)
 	h->growth.max_bytes = max_bytes;
 }
 
+void
+bk_hub_set_publish_flags(struct bk_hub *h, unsigned flags)
+{
+	h->publish_flags = flags;
+}
+
+static bool
+is_encrypted(struct bk_bytes header)
+{
+	return (header.len > 0 && bk_hub_header_encrypted(header));
+}
+
 static bool
 has_space(const struct bk_hub_call *c, size_t size)
 {
@@ -52,16 +64,18 @@ has_space(const struct bk_hub_call *c, size_t size)
 	    bk_buf_len(&c->content) + BK_HUB_ITEM_HEAD + size <= BATCH_BYTES);
 }
 
-/* Return whether a message for `topic`, with `size` bytes of body and header,
- * can be added to the request `c`. `c` may be NULL. */
+/* Return whether a message can be added to the request `c`, which may be NULL. A hub
+ * refuses a request as a whole, so its messages must be alike. */
 static bool
 can_join(const struct bk_hub_call *c, struct bk_bytes topic,
-    struct bk_hub_due due, size_t size)
+    struct bk_hub_due due, struct bk_bytes body, struct bk_bytes header)
 {
 	return (c != NULL && c->kind == BK_CALL_PUBLISH && c->publish.open &&
 	    c->route != NULL && c->publish.count < BK_HUB_PUBLISH_MAX &&
-	    has_space(c, size) && c->publish.due.kind == due.kind &&
-	    c->publish.due.ms == due.ms &&
+	    has_space(c, body.len + header.len) &&
+	    c->publish.due.kind == due.kind && c->publish.due.ms == due.ms &&
+	    c->publish.flags == c->route->hub->publish_flags &&
+	    c->publish.is_encrypted == is_encrypted(header) &&
 	    bk_bytes_equal(topic,
 		(struct bk_bytes){bk_buf_head(&c->content), c->topic_len}));
 }
@@ -113,20 +127,21 @@ enqueue(struct bk_hub *h, struct bk_bytes topic, struct bk_bytes body,
 
 	/* Try the previous message's request first. Consecutive messages for
 	 * one topic then avoid hashing the topic name. */
-	if (key == 0 &&
-	    can_join(h->newest, topic, due, body.len + header.len) &&
+	if (key == 0 && can_join(h->newest, topic, due, body, header) &&
 	    TAILQ_NEXT(h->newest, next) == NULL)
 		return (join(h, h->newest, body, header, tag));
 	if ((route = bk_hub_route_of(h, topic, &hash)) == NULL)
 		return (-1);
 	c = find_batch(h, route, topic);
-	if (key == 0 && can_join(c, topic, due, body.len + header.len))
+	if (key == 0 && can_join(c, topic, due, body, header))
 		return (join(h, c, body, header, tag));
 	if (c != NULL)
 		bk_hub_content_trim(h, c);
 	if ((c = bk_hub_batch_new(h, topic, body, header, tag)) == NULL)
 		return (-1);
 	c->publish.due = due;
+	c->publish.flags = h->publish_flags;
+	c->publish.is_encrypted = is_encrypted(header);
 	c->publish.unique_key = key;
 	c->publish.open = key == 0;
 	if (bk_hub_publish_number(h, c, hash) == -1) {

@@ -102,7 +102,14 @@ bk_hub_handle_response(struct bk_hub_link *link,
 		handle_refusal(c, r);
 		return;
 	}
-	if (r->forbidden)
+	/* An earlier message of the topic may be waiting to be resent. Resending this one
+	 * too keeps the results in order. */
+	if (r->refusal != BK_REFUSAL_NONE &&
+	    c->route->state != BK_ROUTE_ACTIVE) {
+		bk_hub_route_refused(c->route, c);
+		return;
+	}
+	if (status == BK_EACCESS)
 		bk_hub_forbidden(link, r);
 	route = c->route;
 	bk_hub_route_progressed(route);

@@ -15,6 +15,7 @@
 
 #include <assert.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -185,6 +186,8 @@ bk_hub_publish_split(struct bk_hub_call *c)
 	first->queued_at = c->queued_at;
 	first->route = c->route;
 	first->publish.due = c->publish.due;
+	first->publish.flags = c->publish.flags;
+	first->publish.is_encrypted = c->publish.is_encrypted;
 	first->publish.hash = c->publish.hash;
 	first->publish.number = c->publish.number;
 	TAILQ_INSERT_BEFORE(c, first, next);
@@ -252,8 +255,10 @@ bk_hub_publish_send(struct bk_hub_call *c, struct bk_hub_link *link)
 	r->due = c->publish.due;
 	r->producer = is_in_sequence(c) ? h->producer : c->publish.unique_key;
 	r->follows = is_in_sequence(c) && has_pending_predecessor(h, c);
+	r->publish_flags =
+	    bk_hub_link_has_features(c->route->link) ? c->publish.flags : 0;
 	r->asks_kept = h->events.not_kept != NULL &&
-	    bk_hub_link_has_features(c->route->link);
+	    (r->publish_flags & BK_PUB_MUST_KEEP) != 0;
 	if (link->compression != BK_COMPRESSION_OFF && send_compressed(r, link))
 		return (0);
 	if (r->more.len >= SHARE_MIN)
@@ -345,16 +350,38 @@ has_consecutive_tags(const struct bk_hub_call *c)
 	return (true);
 }
 
+/* Return the result of message `i` of a request that has ended with `status`. */
+static enum bk_status
+status_at(const struct bk_hub_response *r, enum bk_status status, uint32_t i)
+{
+	const bool was_stored = r != NULL && r->refusal != BK_REFUSAL_NONE &&
+	    i < r->ids.len / sizeof(uint64_t);
+
+	return (was_stored ? BK_OK : status);
+}
+
+static void
+report_repeat(const struct bk_hub_call *c, uint64_t id)
+{
+	char which[48] = "";
+
+	if (id != 0)
+		(void)snprintf(which, sizeof(which), " with %smessage %llu",
+		    c->publish.due.kind != BK_DUE_NOW ? "delayed " : "",
+		    (unsigned long long)id);
+	bk_log(BK_LOG_INFO,
+	    "%.*s: the message is a repeat; its unique id is already stored%s",
+	    (int)c->topic_len, (const char *)bk_hub_call_topic(c).data, which);
+}
+
 void
 bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
     const struct bk_hub_response *r)
 {
 	leave_window(h, c);
 	if (r != NULL && r->is_repeat)
-		bk_log(BK_LOG_INFO,
-		    "%.*s: the message is a repeat; its unique id is already stored with message %llu",
-		    (int)c->topic_len, (const char *)bk_hub_call_topic(c).data,
-		    (unsigned long long)r->id);
+		report_repeat(c, r->id);
+	h->published_topic = bk_hub_call_topic(c);
 	if (r != NULL && r->not_kept && h->events.not_kept != NULL) {
 		h->events.not_kept(h->arg, bk_hub_call_topic(c));
 		h->events.not_kept = NULL;
@@ -365,9 +392,15 @@ bk_hub_published(struct bk_hub *h, struct bk_hub_call *c, enum bk_status status,
 		    c->publish.count, r->id);
 	else
 		for (uint32_t i = 0; i < c->publish.count; i++)
-			h->events.published(h->arg, tag_at(c, i), status,
-			    id_at(r, i));
+			h->events.published(h->arg, tag_at(c, i),
+			    status_at(r, status, i), id_at(r, i));
 	bk_hub_call_free(h, c);
+}
+
+struct bk_bytes
+bk_hub_published_topic(const struct bk_hub *h)
+{
+	return (h->published_topic);
 }
 
 /* Call writable() only once a quarter of the publish window is free. Otherwise

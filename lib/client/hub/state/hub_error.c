@@ -126,7 +126,12 @@ bk_hub_is_final(const struct bk_hub_response *r, enum bk_status *status)
 		*status = BK_OK;
 		return (true);
 	case BK_HUB_MALFORMED:
-		*status = r->forbidden ? BK_EACCESS : BK_EBADREQ;
+		if (r->refusal != BK_REFUSAL_NONE)
+			*status = r->refusal == BK_REFUSAL_NOT_KEPT ?
+			    BK_ENOTKEPT :
+			    BK_EUNSEALED;
+		else
+			*status = r->forbidden ? BK_EACCESS : BK_EBADREQ;
 		return (true);
 	case BK_HUB_NO_TOPIC:
 	case BK_HUB_NOT_SUBSCRIBED:

@@ -237,11 +237,48 @@ test_encoder(void)
 	is_int(wrong, 0, "all sizes, numbers and optional fields agree");
 }
 
+static void
+test_refused_rest(void)
+{
+	struct sim_cluster *c = sim_cluster_new(1, 3);
+	struct bk_hub_request r = make_request(BK_HUB_REQ_PUBLISH, "t", "");
+	struct bk_buf more = {0};
+	struct rig hub = {0};
+	struct rig_frame *f;
+	struct client *pub;
+
+	tap_case(
+	    "a refusal of a resent batch lists the messages that are stored");
+	is_int(rig_open(&hub, c, "a"), BK_OK, "the hub opens the shard");
+	pub = rig_connect(&hub);
+	is_str(publish_batch(pub, 1, 1), "1",
+	    "without the flag, nothing is refused");
+	(void)bk_hub_item_put(&more, rig_text("m"), none);
+	r.message.body = rig_text("m");
+	r.more = bk_buf_content(&more);
+	r.producer = PRODUCER;
+	r.number = 1;
+	r.publish_flags = BK_PUB_MUST_KEEP;
+	(void)rig_send(pub, r);
+	f = rig_next(pub);
+	ok(f != NULL && f->r.refusal == BK_REFUSAL_NOT_KEPT &&
+		f->r.ids.len == 8 && bk_be64_get(f->r.ids.data) == 1,
+	    "only the new message is refused");
+	free(f);
+	is_str(publish_batch(pub, 2, 2), "2",
+	    "its sequence number is still free");
+	bk_buf_fini(&more);
+	rig_close(pub);
+	rig_kill(&hub);
+	rig_finish(c);
+}
+
 int
 main(void)
 {
 	test_duplicates();
 	test_old_duplicates();
+	test_refused_rest();
 	test_bad_batches();
 	test_encoder();
 	return (tap_done());

@@ -126,20 +126,28 @@ static uint64_t
 publish_once(struct operands o, struct bk_hub_request r,
     struct model_receipt *receipt, int64_t end)
 {
+	const bool is_delayed = r.due.kind != BK_DUE_NOW;
 	const struct bk_hub_response *response;
+	struct bk_buf header = {0};
 
 	(void)model_use(&model, o.topic);
 	r.message.body = body_of(++last_serial);
+	if (model_refusal(&model, o.topic) == BK_REFUSAL_UNENCRYPTED) {
+		must(bk_hub_header_put_encrypted(&header));
+		r.message.header = bk_buf_content(&header);
+	}
 	response = must_call(admin, r);
+	bk_buf_fini(&header);
 	if (receipt->end != 0) {
-		expect(response->id == receipt->id,
+		expect(response->id ==
+			(receipt->is_delayed == is_delayed ? receipt->id : 0),
 		    "a repeat for %s is stored again", topic_names[o.topic]);
 		return (0);
 	}
 	expect(!response->is_repeat, "a new message for %s counts as a repeat",
 	    topic_names[o.topic]);
-	*receipt = (struct model_receipt){end, response->id};
-	if (r.due.kind == BK_DUE_NOW)
+	*receipt = (struct model_receipt){end, response->id, is_delayed};
+	if (!is_delayed)
 		model_append(o.t, last_serial, EVERYONE);
 	return (response->id);
 }
@@ -182,6 +190,24 @@ publish_unique(struct operands o)
 
 	if (!is_full(o.t))
 		(void)publish_once(o, unique_request(o, key), &o.t->unique[key],
+		    now() + RECEIPT_TIME);
+}
+
+/* A refusal changes nothing, and leaves a unique id free. */
+static void
+publish_refusable(struct operands o)
+{
+	const enum bk_hub_refusal refusal = model_refusal(&model, o.topic);
+	const int key = draw(KEYS);
+	struct bk_hub_request r = unique_request(o, key);
+
+	r.publish_flags = BK_PUB_MUST_KEEP;
+	r.message.body = body_of(0);
+	if (refusal != BK_REFUSAL_NONE && o.t->unique[key].end == 0)
+		expect(call(admin, r)->refusal == refusal,
+		    "%s does not refuse a message", topic_names[o.topic]);
+	else if (!is_full(o.t))
+		(void)publish_once(o, r, &o.t->unique[key],
 		    now() + RECEIPT_TIME);
 }
 
@@ -244,6 +270,7 @@ attach_request(struct operands o)
 	r.producer = 1 + (uint64_t)o.subscriber;
 	r.sub_flags = BK_SUB_EXTENDED | BK_SUB_RESUME;
 	r.role = o.subscriber != CONSUMER ? BK_ROLE_WORKER : 0;
+	r.prefs.is_encrypted = o.sub->is_encrypted;
 	return (r);
 }
 
@@ -269,6 +296,18 @@ detach(struct operands o)
 	o.sub->is_attached = false;
 	(void)must_call(clients[o.subscriber],
 	    request_for(BK_HUB_REQ_CLOSE, o));
+}
+
+/* A consumer opens the subscription, mostly with encryption. */
+static void
+reopen(struct operands o)
+{
+	detach(o);
+	(void)model_use(&model, o.topic);
+	o.sub->is_encrypted = draw(4) != 0;
+	attach(o);
+	if (draw(2) == 0)
+		detach(o);
 }
 
 static void
@@ -796,7 +835,8 @@ static const struct step {
     STEP(skip_job, 3), STEP(requeue, 2), STEP(set_policy, 4),
     STEP(remove_topic, 4), STEP(store_pattern, 3), STEP(remove_pattern, 3),
     STEP(pause_matching, 3), STEP(wait_long, 4), STEP(free_space, 4),
-    STEP(take_snapshot, 5), STEP(restart, 6), STEP(damage_entry, 3)};
+    STEP(take_snapshot, 5), STEP(restart, 6), STEP(damage_entry, 3),
+    STEP(reopen, 6), STEP(publish_refusable, 6)};
 #define KINDS ((int)(sizeof(steps) / sizeof(*steps)))
 
 /* Each history omits some kinds of step, so that rare states can last. */

@@ -1,0 +1,86 @@
+/* refusal.c - decides whether a topic refuses the messages of a PUBLISH request. */
+#include "hub-relay/shard/shard_impl.h"
+
+#include "hub-relay/core/remote.h"
+#include "wire/hedwig/hedwig_consumer.h"
+#include "wire/hedwig/hedwig_publish.h"
+
+bool
+refusal_is_kept(const struct shard *s, struct bk_bytes name, uint32_t topic)
+{
+	const struct topic *t =
+	    topic != TOPIC_NONE ? topics_at(s->topics, topic) : NULL;
+	const bool is_wanted = t != NULL &&
+	    (t->nsubs > 0 || t->has_policy ||
+		shard_has_local_subscribers(s, topic));
+
+	return (is_wanted || shard_patterns_match(s, name) ||
+	    remotes_any(s->hub->remotes));
+}
+
+/* The subscription of an Apache region only forwards messages, so it does not count. */
+static bool
+expects_encryption(const struct shard *s, uint32_t topic)
+{
+	const struct sub *subs = topics_subs(s->topics, topic);
+	bool expects = false;
+
+	for (uint32_t i = 0; i < topics_at(s->topics, topic)->nsubs; i++) {
+		if (is_remote_subscriber(
+			intern_text(s->hub->names, subs[i].name)))
+			continue;
+		if (!topics_decode_prefs(s->topics, subs[i].prefs).is_encrypted)
+			return (false);
+		expects = true;
+	}
+	return (expects);
+}
+
+/* A dead letter is exempt, because its job could otherwise never leave its queue. */
+static bool
+needs_encryption(struct bk_bytes header)
+{
+	return (header.len == 0 ||
+	    (!bk_hub_header_encrypted(header) &&
+		bk_hub_header_moves(header) == 0));
+}
+
+static bool
+has_plain_message(const struct bk_hub_request *r)
+{
+	struct bk_hub_message m = r->message;
+	struct bk_bytes rest = r->more;
+
+	for (uint32_t i = 0; i < r->nmore && !needs_encryption(m.header); i++)
+		bk_hub_item_take(&rest, &m);
+	return (needs_encryption(m.header));
+}
+
+enum bk_hub_refusal
+refusal_of(const struct shard *s, const struct bk_hub_request *r,
+    uint32_t topic)
+{
+	if ((r->publish_flags & BK_PUB_MUST_KEEP) != 0 &&
+	    !refusal_is_kept(s, r->topic, topic))
+		return (BK_REFUSAL_NOT_KEPT);
+	if (topic != TOPIC_NONE && has_plain_message(r) &&
+	    expects_encryption(s, topic))
+		return (BK_REFUSAL_UNENCRYPTED);
+	return (BK_REFUSAL_NONE);
+}
+
+void
+refusal_respond(struct shard *s, struct client *c, uint64_t txn_id,
+    enum bk_hub_refusal refusal, struct bk_bytes stored_ids)
+{
+	const bool is_forbidden = refusal == BK_REFUSAL_UNENCRYPTED;
+
+	respond_when_stored(s, c,
+	    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
+		.txn_id = txn_id,
+		.text = bk_text_bytes(
+		    bk_status_text(is_forbidden ? BK_EUNSEALED : BK_ENOTKEPT)),
+		.refusal = refusal,
+		.forbidden = is_forbidden,
+		.ids = stored_ids});
+}
