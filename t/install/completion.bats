@@ -40,8 +40,8 @@ setup() {
 	echo x >some-file
 	mkdir some-folder
 	# This starts the local hub again if it has exited for lack of clients.
-	hub-pub -q -m hi orders
-	hub-pub -q -m hi 'risky;date'
+	hub-pub --lossy -q -m hi orders
+	hub-pub --lossy -q -m hi 'risky;date'
 	PATH=$root/unlimited:$PATH
 }
 

@@ -92,7 +92,7 @@ inventory() {
 	    mkdir /var/lib/bkp; touch /var/lib/bkp/unrelated'
 	inventory >before
 	machines install one
-	user 'bk-add -m private app; hub-pub -m private news
+	user 'bk-add -m private app; hub-pub --lossy -m private news
 	    mkdir -p .config/bk; bk-ledger keygen .config/bk/key'
 	root 'bk-add -m private app
 	    usermod -aG bk-users alice

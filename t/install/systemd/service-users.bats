@@ -81,7 +81,7 @@ run_display() {
 	run_display 'From a dump' 3
 	start_services
 	[ "$(member bk-read app)" = kept ]
-	member hub-pub -m hello news
+	member hub-pub --lossy -m hello news
 }
 
 @test "shippers and workers keep working while the cluster is secured" {

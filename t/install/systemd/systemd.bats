@@ -327,7 +327,7 @@ cannot_start() {
 	for _ in 1 2; do
 		# The start returns before the sockets listen, and hub-pub waits for the servers.
 		root 'systemctl start bk-server
-		    hub-pub -m x news
+		    hub-pub --lossy -m x news
 		    systemctl is-active {bk-bookied,hub-relay}.socket
 		    systemctl stop bk-server'
 		soon_prints '' 'systemctl list-jobs --no-legend'

@@ -93,7 +93,7 @@ fails_to_start() {
 	start_unit hub-relay
 	start_unit bk-replicate
 	as_service_user bk-add -m one app
-	as_service_user hub-pub -m hello topic
+	as_service_user hub-pub --lossy -m hello topic
 	wait_until 60 as_service_user bk-ledger status
 	stop bk-replicate
 	stop hub-relay

@@ -9,6 +9,12 @@
 load ../../lib/shell/common
 load ../../lib/shell/acceptance
 
+# keeping_region: every topic has a subscription, so hub-pub stores its input.
+keeping_region() {
+	region
+	hub-sub -s x -c 0 --match '*'
+}
+
 # exec_with_input FILE COMMAND...: executes the command with FILE as standard
 # input. Restores the signals that the shell ignores in background jobs.
 exec_with_input() {
@@ -47,7 +53,7 @@ start_idle() {
 }
 
 @test "SIGTERM on a named or redirected file exits 75 and saves the rest" {
-	region
+	keeping_region
 	make_input
 	for program in bk-add hub-pub; do
 		for operand in input -; do
@@ -114,7 +120,7 @@ leaves_rest_in_pipe() {
 }
 
 @test "SIGTERM leaves unread input in a named FIFO and in a pipe read with --raw" {
-	region
+	keeping_region
 	mkfifo pipe
 	exec 7<>pipe
 	leaves_rest_in_pipe /dev/null bk-add t pipe
@@ -147,7 +153,7 @@ leaves_rest_in_pipe() {
 }
 
 @test "SIGTERM on a socket finishes the line and leaves the rest unread" {
-	region
+	keeping_region
 	for program in bk-add hub-pub; do
 		run -0 --separate-stderr perl -MSocket -e '
 		    alarm 60;
@@ -170,7 +176,7 @@ leaves_rest_in_pipe() {
 }
 
 @test "other terminating signals save the rest of a file" {
-	region
+	keeping_region
 	make_input
 	for program in bk-add hub-pub; do
 		for signal in INT HUP QUIT PIPE USR2 ALRM XCPU XFSZ RTMIN; do
@@ -326,7 +332,7 @@ pause_rollover() {
 }
 
 @test "a pipe may supply the old content of the --unacked file" {
-	region
+	keeping_region
 	seq -f %0100g 20000 >input
 	for program in bk-add hub-pub; do
 		cp input rest
@@ -339,7 +345,7 @@ pause_rollover() {
 }
 
 @test "each run renames a non-empty --unacked file, and creates a private one" {
-	region
+	keeping_region
 	umask 022
 	echo mine >rest.2
 	for program in bk-add hub-pub; do
@@ -408,7 +414,7 @@ terminate_piped() {
 }
 
 @test "SIGTERM saves the rest of an unnamed pipe only if it has no other reader" {
-	region
+	keeping_region
 	make_input
 	for program in bk-add hub-pub; do
 		terminate_piped $program '"$@"'
@@ -438,7 +444,7 @@ terminate_piped() {
 }
 
 @test "an unreadable input does not destroy the previous --unacked file" {
-	region
+	keeping_region
 	mkdir directory
 	for program in bk-add hub-pub; do
 		for operand in mistyped directory; do

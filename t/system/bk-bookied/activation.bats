@@ -64,7 +64,7 @@ has_exits() {
 	printf '%s\n' "hub-relay.listen 127.0.0.1:${port[hub]}" 'idle-exit 1s' >>config
 	start_inetd bookie bk-bookied
 	start_inetd hub hub-relay
-	hub-pub -m hello news
+	hub-pub --lossy -m hello news
 	wait_until 60 no_daemons_run
 	bk-ledger compact --status
 	wait_until 60 no_daemons_run

@@ -150,7 +150,7 @@ hub-pub: weather: permission denied" ]
 	sed -i '/^reader/s/x$/*/' server.peers
 	kill -HUP "${pid[h1]}"
 	wait_until 60 grep -q 'configuration reloaded' h1.log
-	hub-pub "${as_client[@]}" news.y -m two
+	hub-pub --lossy "${as_client[@]}" news.y -m two
 	hub-pub "${as_client[@]}" news.x -m three
 	await x
 	[ "$(cat x.out)" = $'one\nthree' ]

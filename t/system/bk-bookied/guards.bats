@@ -425,5 +425,5 @@ has_unread_input() {
 	    'EXEC:sh forward,nofork'
 	wait_until 60 listens "${port[inetd]}"
 	run -77 hub-pub --hub "tcp://127.0.0.1:${port[inetd]}" -m one news
-	hub-pub --hub "tcp://127.0.0.1:${port[inetd]}" "${as_client[@]}" -m one news
+	hub-pub --lossy --hub "tcp://127.0.0.1:${port[inetd]}" "${as_client[@]}" -m one news
 }

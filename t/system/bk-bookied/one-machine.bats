@@ -77,7 +77,7 @@ newest_copies() {
 	[[ $output = *"cannot advertise $address"*bk-bookied.advertise* ]]
 	sed -i 's/^advertise/bk-bookied.&/' config
 	launch hub hub-relay --listen 127.0.0.1:0
-	hub-pub -m hello news
+	hub-pub --lossy -m hello news
 }
 
 @test "the programs, the listings and the packages have one version" {

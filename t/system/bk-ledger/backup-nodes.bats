@@ -43,7 +43,7 @@ kinds_in_cluster() {
 @test "the nodes that are listed as saved come back" {
 	one_shard
 	seq 3 | xargs -n 1 bk-add app -m
-	hub-pub -m 1 jobs
+	hub-pub --lossy -m 1 jobs
 	bk-ledger delete -y --force "$(bk-ledger list -o '%l\n' app | sed -n 2p)"
 	bk-ledger cluster set lost-delay=17m
 	bk-ledger replicate --off=1h

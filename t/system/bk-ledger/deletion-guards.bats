@@ -77,13 +77,13 @@ wipe() {
 	prompt hub-relay --wipe
 	start_hub hub
 	confirm 77
-	hub-pub -m message topic
+	hub-pub --lossy -m message topic
 }
 
 @test "hub-relay deletes nothing in another region than --region names" {
 	start_hub hub --shards 1 --region live
 	hub-sub -s x -c 0 topic spare
-	hub-pub -m message topic
+	hub-pub --lossy -m message topic
 	run -78 hub-relay --delete --region test -y topic
 	[[ $output = *'--region test does not match the cluster, whose region is live'* ]]
 	run -0 hub-relay --delete --region live -y spare

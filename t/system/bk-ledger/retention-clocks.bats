@@ -187,7 +187,7 @@ is_deleted() {
 	expired=$(bk-ledger list -o '%l\n' | tail -n 1)
 	with_clock +400d start_hub h1 --shards 1
 	# This traffic causes a snapshot, after which old ledgers are reclaimed.
-	seq -f %0999.0f 3000 | hub-pub filler
+	seq -f %0999.0f 3000 | hub-pub --lossy filler
 	wait_until 120 is_deleted "$expired"
 	# A new hub cannot serve dropped messages from its cache.
 	stop h1
@@ -205,7 +205,7 @@ is_deleted() {
 	done
 	expired=$(bk-ledger list -o '%l\n' | tail -n 1)
 	with_jump start_hub h1 --shards 1
-	seq -f %0999.0f 3000 | hub-pub filler
+	seq -f %0999.0f 3000 | hub-pub --lossy filler
 	wait_until 120 is_deleted "$expired"
 	stop h1
 	start_hub h1
@@ -251,7 +251,7 @@ has_expired() {
 	new_cluster
 	start_bookie b2
 	start_hub h1 --shards 1
-	hub-pub -m message other
+	hub-pub --lossy -m message other
 	stop h1
 	set_offset $((-40 * 86400))
 	start_hub h1

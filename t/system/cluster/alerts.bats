@@ -262,13 +262,13 @@ run_cron_job() {
 	bookie b3
 	hub h1 -E 3 -W 3 -A 3
 	collector c1
-	hub-pub -m one news
+	hub-pub --lossy -m one news
 	silent BookieSlow BookieSyncsSlowly HubStoresSlowly
 	touch b1.sync
-	for _ in 1 2 3 4; do hub-pub -m slow news; done
+	for _ in 1 2 3 4; do hub-pub --lossy -m slow news; done
 	fires BookieSlow BookieSyncsSlowly
 	suspend_process b1 b2 b3
-	start publisher hub-pub -m late news
+	start publisher hub-pub --lossy -m late news
 	sleep 2 # This is the delay under test.
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}"
 	fires HubStoresSlowly
@@ -353,11 +353,11 @@ run_cron_job() {
 	# With this many shards, each hub gets some.
 	hub h1 --shards 24
 	hub h2 --shards 24
-	seq -f 't%g one' 200 | hub-pub -i '%t %s'
+	seq -f 't%g one' 200 | hub-pub --lossy -i '%t %s'
 	silent HubLosesShards
 	grep -x 'bk_hub_shards [1-9][0-9]*' after/hub-relay:h1
 	suspend_process h1
-	seq -f 't%g two' 200 | timeout 120 hub-pub --hub "tcp://127.0.0.1:${port[h2]}" -i '%t %s'
+	seq -f 't%g two' 200 | timeout 120 hub-pub --lossy --hub "tcp://127.0.0.1:${port[h2]}" -i '%t %s'
 	kill -CONT "${pid[h1]}"
 	fires HubLosesShards
 }
@@ -368,10 +368,10 @@ run_cron_job() {
 	single_machine
 	start_bookie b1
 	hub h1
-	hub-pub -m one news
+	hub-pub --lossy -m one news
 	silent HubPartitioned
 	suspend_process b1
-	start publisher hub-pub -m two news
+	start publisher hub-pub --lossy -m two news
 	fires HubPartitioned
 }
 
@@ -383,11 +383,11 @@ run_cron_job() {
 	monitored hub-relay ams start_region_hub ams h1 --peer "fra=$fra" "${limits[@]}"
 	start_region_hub fra h1 --peer "ams=$ams" --shards 1
 	in_region fra hub-sub -s desk -c 0 news
-	in_region ams hub-pub -m one news
+	in_region ams hub-pub --lossy -m one news
 	[ "$(in_region fra timeout 60 hub-sub -s desk -c 1 news)" = one ]
 	silent RegionCutOff RegionBacklogOld RegionLosesMessages
 	stop fra-h1 KILL
-	in_region ams hub-pub -m two news
+	in_region ams hub-pub --lossy -m two news
 	fires RegionCutOff RegionBacklogOld
 	# The limit counts ledgers, and a single burst can overfill a few of them.
 	publish_until_loss() {

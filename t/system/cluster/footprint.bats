@@ -28,7 +28,7 @@ idle_daemons_are_small() {
 	stop_filling_memory
 	region
 	bk-add -m hi t
-	hub-pub -m hi t
+	hub-pub --lossy -m hi t
 	uses_under_8_mb b1
 	uses_under_8_mb h1
 }

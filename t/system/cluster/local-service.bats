@@ -10,7 +10,7 @@ load ../../lib/shell/common
 	    "CREDENTIALS_DIRECTORY=$dir" "RUNTIME_DIRECTORY=$dir" HUB_ID=1)
 	start manager socat -u UNIX-RECV:notify -
 	wait_until 60 test -S notify
-	env "${variables[@]}" hub-pub -q -m hi news 9>held
+	env "${variables[@]}" hub-pub --lossy -q -m hi news 9>held
 	daemons=$(grep -lsaF "HOME=$HOME" /proc/[0-9]*/environ | cut -d / -f 3 |
 	    sed 's,.*,/proc/&/comm,' | xargs grep -lsx 'bk-bookied\|hub-relay' |
 	    cut -d / -f 3) || :

@@ -47,7 +47,7 @@ count_bookies() {
 	export BK_CONFIG=config # a relative path
 	bk-add -m hi t
 	[ "$(count_bookies)" -eq 3 ]
-	hub-pub -m hi t
+	hub-pub --lossy -m hi t
 }
 
 # bats test_tags=quick
@@ -56,7 +56,7 @@ count_bookies() {
 	mkdir -p "$XDG_CONFIG_HOME/bk"
 	echo 'compression none' >"$XDG_CONFIG_HOME/bk/config"
 	# The hub passes the setting on to the bookies that it starts.
-	hub-pub -m hi t
+	hub-pub --lossy -m hi t
 	bk-add -m "$(printf '%05000d' 0)" log
 	# A bookie flushes its entries when it stops.
 	for p in $(bk-ledger bookies -o '%p\n'); do

@@ -154,7 +154,7 @@ in_copy() {
 			export BK_CLUSTER=local:$dir/${cluster#local:}
 			echo $cluster | tee -a "$dir/expected" | bk-add app
 			bk-read app | cmp - "$dir/expected"
-			echo message | timeout 60 hub-pub news
+			echo message | timeout 60 hub-pub --lossy news
 		)
 		stop hub
 		stop bookies

@@ -147,7 +147,7 @@ status_table() {
 	bk-ledger 76 = show 4711
 	bk-ledger 77 = delete -y $id
 	bk-ledger 78 = list -C bad.config
-	hub-pub 0 = -m x t
+	hub-pub 0 = --lossy -m x t
 	hub-pub 1 = --hub tcp://127.0.0.1:1 --probe t
 	hub-pub 64 = --xyzzy
 	hub-pub 65 = t large
@@ -244,7 +244,7 @@ check_status() {
 	seq 1 100 | bk-add numbers
 	mkfifo lines
 	exec 8<>lines
-	start pub sh -c 'exec hub-pub -v -o "%s\n" t <lines 8>&-'
+	start pub sh -c 'exec hub-pub --lossy -v -o "%s\n" t <lines 8>&-'
 	echo one >&8
 	wait_until 60 grep -qx one pub.out
 	stop h1 KILL

@@ -73,7 +73,7 @@ has_children() {
 	new_cluster
 	start_bookies 2
 	start_hub h1 --shards 1
-	hub-pub -m one t
+	hub-pub --lossy -m one t
 	for command in '' '-- cat'; do
 		# shellcheck disable=SC2086 # a command, or none
 		start init unshare --user --map-root-user --pid --fork --kill-child \

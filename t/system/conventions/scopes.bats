@@ -33,7 +33,7 @@ start_daemon() {
 	start_daemon hub hub-relay
 	[[ $(curl -fsS "http://$bookie/metrics") = *bk_bookie_* ]]
 	[[ $(curl -fsS "http://$hub/metrics") != *bk_bookie_* ]]
-	hub-pub --hub "unix:$dir/hub.socket" -m hello news
+	hub-pub --lossy --hub "unix:$dir/hub.socket" -m hello news
 }
 
 # bats test_tags=quick

@@ -36,7 +36,7 @@ on_terminal() {
 
 @test "hub-relay --wipe prompts and proceeds only after y" {
 	start_hub h1
-	hub-pub -m hi t
+	hub-pub --lossy -m hi t
 	stop h1
 	run -1 on_terminal 'expect {\[y/N\] }; send "n\r"' hub-relay --wipe
 	run -0 on_terminal 'expect {\[y/N\] }; send "y\r"' hub-relay --wipe
@@ -236,7 +236,7 @@ is_aligned() {
 	cat >session <<-'END'
 		late() { until [ -e enough ]; do sleep 0.1; done; cat "$1"; }
 		late config | bk-add early-log &
-		late config | hub-pub early-topic &
+		late config | hub-pub --lossy early-topic &
 		late exported | bk-ledger import early-copy &
 		{ echo line; late config; } | bk-add busy
 		wait

@@ -60,7 +60,7 @@ candidates() {
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 	local there=$dir/there
 	XDG_STATE_HOME=$there bk-add -q -m hi numbers
-	XDG_STATE_HOME=$there hub-pub -q -m hi orders
+	XDG_STATE_HOME=$there hub-pub --lossy -q -m hi orders
 	local cluster=local:$there/bk/store hub=unix:$there/bk/hub/socket
 	wait_until 60 offers numbers bk-read --cluster "$cluster" ''
 	wait_until 60 offers 1 bk-ledger show "--cluster=$cluster" 1

@@ -135,7 +135,7 @@ ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
 	local n
 	queue --ledger-size 500k
 	for n in 1 2 3 4; do
-		hub-pub -q --delay 1d -m $n unused
+		hub-pub --lossy -q --delay 1d -m $n unused
 		numbered 1 600 | hub-pub --delay 1ms t
 		numbered 1 300 | hub-pub --delay 1d u
 	done
@@ -194,6 +194,7 @@ ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
 
 @test "an idle local hub sets the bookies' alarm for its next delayed message" {
 	local hub
+	hub-sub -q -s x -c 0 t
 	hub-pub -q --delay 2d -m reminder t
 	hub=$(hub-relay --list hubs | cut -f 3)
 	kill "$hub"

@@ -105,19 +105,7 @@ on_terminal() {
 	hub-sub -s x -c 8000 t | cmp - in
 }
 
-@test "hub-pub warns once that a topic keeps nothing, even without a terminal" {
-	seq 20000 >in
-	run -0 on_terminal hub-pub t in
-	[[ $output = 'hub-pub: t: the topic has no subscriber and no retention rule'* ]]
-	[ "${#lines[@]}" -eq 1 ]
-	run -0 --separate-stderr hub-pub t in
-	[ -z "$output" ]
-	[ "$(said | grep -c 'messages are not kept')" -eq 1 ]
-	run -0 hub-pub --delay 1h -m x t
-	[[ $output = *'subscribe before the messages are due'* ]]
-	run -0 on_terminal hub-pub -q -m x t
-	[ -z "$output" ]
-
+@test "a subscription, a pattern, a rule or a live subscriber makes a topic accept messages" {
 	hub-sub -s x -c 0 subscribed
 	hub-sub -s x -c 0 --match 'match*'
 	hub-pub --keep 1h retained

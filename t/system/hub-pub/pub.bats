@@ -97,11 +97,11 @@ missing separator after %t" ]
 @test "-o and -T print each stored message in input order" {
 	region
 	awk 'BEGIN { for (i = 1; i <= 2000; i++) print "t" i % 7, i }' >in
-	hub-pub -i '%t %s' -o '%t %s\n' <in >acked
+	hub-pub --lossy -i '%t %s' -o '%t %s\n' <in >acked
 	cmp acked in
-	seq 1 100 | hub-pub -o '%i\n' one >ids
+	seq 1 100 | hub-pub --lossy -o '%i\n' one >ids
 	sort -n -u ids | cmp - ids
-	seq 1 5 | hub-pub -T one | cmp - <(seq 1 5)
+	seq 1 5 | hub-pub --lossy -T one | cmp - <(seq 1 5)
 }
 
 @test "an oversized message exits 65 and names its line, unless --split is given" {
@@ -250,7 +250,7 @@ offers() {
 	mkfifo pipe
 	exec 7<>pipe
 	perl -e '$SIG{INT} = "DEFAULT"; exec @ARGV' \
-	    hub-pub -o '%s\n' t <&7 >acked 2>log 3>&- &
+	    hub-pub --lossy -o '%s\n' t <&7 >acked 2>log 3>&- &
 	pid[pub]=$!
 	printf 'one\ntw' >&7
 	wait_until 60 grep -qx one acked

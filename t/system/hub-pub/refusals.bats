@@ -134,7 +134,7 @@ refuses_plain() {
 @test "no subscription gets a probe, and a sealed topic accepts one" {
 	sealed_queue t
 	hub-pub --seal key -m one t
-	start live hub-sub --seal key --from 1 -c 2 t
+	start live hub-sub --seal key --seek start -c 2 t
 	await_text live.out one
 	hub-pub --probe t
 	hub-pub --probe --seal key t

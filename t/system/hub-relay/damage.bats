@@ -236,7 +236,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 # bats test_tags=quick
 @test "damaged shard metadata is reported to clients, and --wipe removes it" {
 	one_shard
-	hub-pub -m one t
+	hub-pub --lossy -m one t
 	stop h1
 	tree-check "$BK_CLUSTER" corrupt -bk/shards/00000
 	run -76 bk-ledger check
@@ -248,5 +248,5 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	stop h1
 	hub-relay --wipe -y
 	start_hub h1
-	hub-pub -m three t
+	hub-pub --lossy -m three t
 }

@@ -268,11 +268,11 @@ is_refused() {
 	asks_nothing 'hub-pub --keep 1 queue'
 }
 
-@test "hub-pub -J warns only if nothing retains the copy" {
+@test "hub-pub -J fails only if nothing retains the copy" {
 	minimal_region
 	echo '{"payload":"x"}' >saved
-	run -0 hub-pub -J bare saved
-	[[ $output = *'bare: '*'not kept'* ]]
+	run -66 hub-pub -J bare saved
+	[[ $output = *'bare: '*'no subscriber'* ]]
 	hub-pub --keep 1d ruled
 	sub -s x -c 0 subscribed --match 'match*'
 	prints_nothing hub-pub -J ruled saved

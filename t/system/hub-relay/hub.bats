@@ -160,7 +160,7 @@ flood() {
 @test "a connection under backpressure resumes when its shard fails" {
 	local b
 	region
-	echo hi | hub-pub t1
+	echo hi | hub-pub --lossy t1
 	suspend_process b1 b2 b3
 	start flood flood
 	wait_until 60 log_is_full
@@ -169,7 +169,7 @@ flood() {
 	done
 	wait_until 60 is_refused
 	start_bookies 3
-	echo hi | timeout 60 hub-pub t1
+	echo hi | timeout 60 hub-pub --lossy t1
 }
 
 # The shard applies backpressure: four entries are in flight and over 1 MB is
@@ -189,7 +189,7 @@ is_refused() {
 		start_hub h1
 		[ "$(hub-relay --list hubs | cut -f 1)" = \
 		    "tcp://127.0.0.1:${port[h1]}" ]
-		echo "$signal" | hub-pub t
+		echo "$signal" | hub-pub --lossy t
 		stop h1 "$signal"
 		[ "$status" -eq 0 ]
 		prints_nothing hub-relay --list hubs
@@ -210,7 +210,7 @@ is_refused() {
 
 @test "SIGUSR1 logs the metrics as one line of JSON" {
 	region
-	seq 1 5 | hub-pub t
+	seq 1 5 | hub-pub --lossy t
 	kill -USR1 "${pid[h1]}"
 	wait_until 60 grep -q '^{.*}$' h1.log
 	grep '^{' h1.log | jq -e '.published == 5 and .topics == 1 and
@@ -293,7 +293,7 @@ one_is_served() {
 	region
 	kill -USR2 "${pid[h1]}"
 	wait_until 60 grep -q 'draining: handing all shards' h1.log
-	echo hi | timeout 60 hub-pub t
+	echo hi | timeout 60 hub-pub --lossy t
 	[ "$(hub-relay --list hubs | cut -f 5)" -eq 16 ]
 }
 
@@ -467,7 +467,7 @@ start_inetd() {
 	wait_until 60 is_serving
 	for i in 1 2 3; do
 		wait_until 60 no_hub_is_listed
-		echo "$i" | HUB=tcp://$at hub-pub t
+		echo "$i" | HUB=tcp://$at hub-pub --lossy t
 	done
 }
 

@@ -34,7 +34,7 @@ is_forgotten() {
 	wait_until 60 is_forgotten earlier
 	hub-sub -s b -c 0 later
 	restart_hub
-	hub-pub -m foreign later
+	hub-pub --lossy -m foreign later
 	stop h1 KILL
 	bk-ledger delete -y --force "$newest"
 	start_hub h1
@@ -48,7 +48,7 @@ is_forgotten() {
 # bats test_tags=quick
 @test "a seek across a lost index finds retained messages, but none of a deleted topic" {
 	one_shard
-	hub-pub -m foreign earlier
+	hub-pub --lossy -m foreign earlier
 	hub-pub --keep 10 kept
 	hub-pub -m one kept
 	hub-sub -s a -c 0 filler
@@ -77,7 +77,7 @@ is_forgotten() {
 	publish_numbered filler 1 20000
 	restart_hub
 	local oldest=$newest
-	hub-pub -m lost other
+	hub-pub --lossy -m lost other
 	stop h1
 	shard_has_version 1
 	bk-ledger list -o '%l\n' | sort -n | tail -n 1 | bk-ledger delete -y --force -

@@ -21,7 +21,7 @@ launch_with_web() {
 	wait_until 60 ready_is starting
 	start_bookie b1
 	wait_until 60 ready_is ready
-	hub-pub -m one t
+	hub-pub --lossy -m one t
 	bk-ledger bookie --read-only "127.0.0.1:${port[b1]}"
 	wait_until 60 ready_is 'too few writable bookies'
 	bk-ledger bookie --writable "127.0.0.1:${port[b1]}"
@@ -30,7 +30,7 @@ launch_with_web() {
 	wait_until 60 ready_is 'too few writable bookies'
 	start_bookie b1
 	wait_until 60 ready_is ready
-	hub-pub -m two t
+	hub-pub --lossy -m two t
 }
 
 # bats test_tags=slow
@@ -45,7 +45,7 @@ launch_with_web() {
 	wait_until 60 ready_is 'the metadata store does not respond'
 	kill -CONT "$ZK_PID"
 	wait_until 60 ready_is ready
-	hub-pub -m one t
+	hub-pub --lossy -m one t
 	stop_zookeeper
 }
 

@@ -103,6 +103,7 @@ is_connected() { hub-relay --list topic "$1" | grep -q 'yes$'; }
 	one_hub
 	mkfifo lines
 	exec 8<>lines
+	hub-sub -s x -c 0 t
 	start pub hub-pub -o '%s\n' t lines
 	echo one >&8
 	wait_until 60 test -s pub.out

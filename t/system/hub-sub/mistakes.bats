@@ -151,7 +151,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 
 @test "a file, a text, a glob or a command in place of a topic causes a warning" {
 	seq 3 | tee a.log >b.log
-	run -0 hub-pub ./*.log
+	run -66 hub-pub ./*.log
 	[[ $output = *'./a.log: the first operand is the topic'* ]]
 	run -0 hub-pub 'hello world' </dev/null
 	[[ $output = *"'hello world' is taken as the topic"* ]]

@@ -12,6 +12,11 @@ python=${HOST_PYTHON:-/usr/bin/python3}
 bindings=$top/t/system/libbk/bindings
 readme=$top/lib/api/python/README.md
 
+# bound_all_topics: opening the subscription "bounded" of any topic causes a warning.
+bound_all_topics() {
+	hub-sub -q -y -s bounded --bound 99999 -c 0 --match '*'
+}
+
 start_servers() {
 	export PYTHONPATH=$top/lib/api/python LD_LIBRARY_PATH=$build/lib
 	export PYTHONDONTWRITEBYTECODE=1 EVENTLET_NO_GREENDNS=yes
@@ -114,6 +119,7 @@ survives_outage() {
 	local name
 	start_servers
 	for name in {gevent,eventlet}-{first,imported,connected}; do
+		bound_all_topics
 		succeeds green.py "${name%-*}" "${name#*-}" share
 	done
 }
@@ -185,14 +191,15 @@ survives_outage() {
 @test "Python shows warnings by default, and they cannot feed a handler that publishes" {
 	local route
 	start_servers
-	run -0 "$python" -c 'import bk; bk.connect().write_topic("t").submit(b"x")'
-	[[ $output == *'bk: t: the topic has no subscriber'* ]]
+	bound_all_topics
+	run -0 "$python" -c 'import bk; bk.connect().subscribe("t", "bounded")'
+	[[ $output == *'bk: t: '*'--bound'* ]]
 	for route in direct queue thread; do
 		start_scenario "$route" "$python" "$bindings/guest.py" feedback "$route"
-		wait_until 250 grep -q '^bk: .*no subscriber' "$route.log"
+		wait_until 250 grep -q '^bk: .*--bound' "$route.log"
 		finish_scenario "$route"
 	done
-	run -1 grep 'no subscriber' direct.out queue.out
+	run -1 grep -e --bound direct.out queue.out
 	[ "$(wc -l <thread.out)" -le 21 ]
 	succeeds guest.py log_file
 	[ ! -s errors ]

@@ -35,6 +35,23 @@ has_lag() {
 	[ "$(hub-pub --unique b -m again -o %i t)" = 3 ]
 }
 
+@test "Python raises an error for a message that nobody would get, or that is not sealed" {
+	local program='import bk; bk.connect().publish("t", b"x")'
+	start_servers
+	run -1 "$python" -c "$program"
+	[[ $output = *'NotStoredError: '*'no subscriber'*lossy* ]]
+	BK_LOSSY=1 "$python" -c "$program"
+	"$python" -c 'import bk; bk.connect().write_topic("t", lossy=True).append(b"x")'
+	bk-ledger keygen key
+	"$python" -c 'import bk; bk.connect(seal="key").subscribe("t", "x").close()'
+	run -1 "$python" -c "$program"
+	[[ $output = *'NotStoredError: '*'only encrypted messages'* ]]
+	"$python" -c 'import bk; bk.connect().subscribe("t", "x").close()'
+	"$python" -c "$program"
+	"$python" -c 'import bk; bk.connect(seal="key").work("t", "x").close()'
+	run -77 hub-pub -m x t
+}
+
 @test "Python exchanges headers with the commands, and its items stay plain tuples" {
 	start_servers
 	hub-sub -s me -c 0 news

@@ -278,6 +278,8 @@ subscribed() {
 	subscribed orders
 	run_block hub-pub.1 1
 	[ "$(hub-sub -s x -c 1 orders | cat)" = '{"id":1}' ]
+	subscribed eu
+	subscribed us
 	run_block hub-pub.1 2
 	[[ ${lines[0]} =~ ^eu\ [0-9]+$ && ${lines[1]} =~ ^us\ [0-9]+$ ]]
 	run_block hub-pub.1 3
@@ -288,6 +290,8 @@ subscribed() {
 }
 
 @test "hub-pub(1) examples: a delayed message is listed, and a field ends at its first separator" {
+	subscribed calls
+	subscribed eu
 	display hub-pub.1 'Delayed messages' >script
 	[ "$(bash -e script | cut -f 3)" = 'call back' ]
 	[ "$(echo eu:a:b | hub-pub -i %t:%s -o '%t %s')" = 'eu a:b' ]

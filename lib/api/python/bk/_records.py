@@ -1,6 +1,6 @@
 """Passes warnings and the failures of jobs to the logger "bk", without feedback.
 
-A published record can cause another one: its topic may have no subscriber, or its job
+A published record can cause another one: its connection may report an outage, or its job
 may fail. A logging handler that calls the package therefore gets none of these records.
 A handler can also publish indirectly, so a limit applies unless it only writes to a file.
 """

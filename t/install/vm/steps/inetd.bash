@@ -6,7 +6,7 @@ printf '%s\n' 'bookie 3181/tcp' 'hub 4080/tcp' >>/etc/services
 sed 's/10m$/5s/' /usr/share/doc/bk-{bookie/examples/bk-bookied,hub/examples/hub-relay}/inetd.conf \
     >/etc/inetd.conf
 systemctl restart inetd
-hub-pub -m first news
+hub-pub --lossy -m first news
 hub-sub -s me -c 0 news
 bk-add -m one app
 within 120 no_daemon_runs

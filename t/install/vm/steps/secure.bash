@@ -31,7 +31,7 @@ reload_daemons
 edit=$embedded follow display "$title" 6 2>warnings
 prints '' cat warnings
 
-as_client 'bk-add -m paid bills; hub-pub -m one orders'
+as_client 'bk-add -m paid bills; hub-pub --lossy -m one orders'
 prints paid as_client 'bk-read bills'
 exits 77 as_client 'hub-pub -m forbidden jobs'
 exits 77 hub-pub -C /dev/null --hub tcp://127.0.0.1:4080 -m keyless jobs

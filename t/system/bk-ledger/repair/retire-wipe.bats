@@ -25,7 +25,7 @@ has_open_ledgers() {
 	wait_until 60 has_open_ledgers 2
 	wait_until 60 eval '[ "$(bk-read idle)" = before ]'
 	start_hub hub 7>&- 8>&-
-	HUB=tcp://127.0.0.1:${port[hub]} hub-pub -m message topic
+	HUB=tcp://127.0.0.1:${port[hub]} hub-pub --lossy -m message topic
 	stop b1
 	run -77 wipe
 	start_bookie b1 7>&- 8>&-

@@ -108,7 +108,7 @@ finishes_deletion() {
 
 @test "a region is wiped despite a failed transaction" {
 	start_hub hub --shards 1
-	hub-pub -m message topic
+	hub-pub --lossy -m message topic
 	stop hub
 	run ! has_all
 	with_each_fault has_all hub-relay --wipe -y

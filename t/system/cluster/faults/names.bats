@@ -38,7 +38,7 @@ has_line() {
 	local name
 	start_bookie b1 --advertise b1.good.test
 	start_named_hub h1 h1.slow.test
-	start publisher with-names hub-pub -m line news
+	start publisher with-names hub-pub --lossy -m line news
 	start status with-names bk-ledger status
 
 	export BK_CLUSTER=local:$dir/second

@@ -89,7 +89,7 @@ has_lines() {
 	wait_until 60 grep -q '; waiting$' pub.log
 	echo +1h >clock.new
 	mv clock.new clock
-	run ! hub-pub --wait=2s -m other elsewhere
+	run ! hub-pub --lossy --wait=2s -m other elsewhere
 	run ! has_ended "${pid[feeder]}"
 	stop h1 KILL
 	start_bookie b1 6>&-

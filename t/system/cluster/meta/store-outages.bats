@@ -129,7 +129,7 @@ write_past_backup() {
 	[ "$(bk-read t)" = "$(seq 2)" ]
 	wait_until 60 reconnected 1
 	wait_until 60 registered
-	hub-pub -m hello news
+	hub-pub --lossy -m hello news
 }
 
 # bats test_tags=slow

@@ -55,8 +55,8 @@ def share() -> None:
             news.read(timeout=0.01)
         green.sleep(0)
     result(idle)
-    cluster.publish("unheard", b"x")
-    warnings.await_all("no subscriber")
+    cluster.subscribe("unheard", "bounded").close()
+    warnings.await_all("--bound")
     cluster.close()
     await_single_thread()
 

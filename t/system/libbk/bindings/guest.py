@@ -14,6 +14,7 @@ import socket
 import sys
 import threading
 import time
+import uuid
 from pathlib import Path
 from typing import Any
 
@@ -181,7 +182,7 @@ def stop_requests() -> None:
 
 
 def feedback(route: str) -> None:
-    """Publish each record on a new connection, which causes a warning."""
+    """Publish each record on a new connection, and cause a warning there."""
     class Alerts(logging.Handler):
         def emit(self, record: logging.LogRecord) -> None:
             print(record.getMessage(), flush=True)
@@ -193,6 +194,7 @@ def feedback(route: str) -> None:
     def publish() -> None:
         with connect() as cluster:
             cluster.publish(f"{route}{len(connections)}", b"x")
+            cluster.subscribe(f"{route}.{uuid.uuid4()}", "bounded").close()
 
     __import__("bk")._records.PERIOD = 3600
     handler: logging.Handler = Alerts()
@@ -211,8 +213,8 @@ def log_file() -> None:
     Path("warnings").touch()
     for _ in range(25):
         with connect() as cluster:
-            cluster.publish("t", b"x")
-    while Path("warnings").read_text().count("no subscriber") < 25:
+            cluster.subscribe("t", "bounded").close()
+    while Path("warnings").read_text().count("discards messages") < 25:
         time.sleep(0.01)
 
 

@@ -306,8 +306,6 @@ reopen(struct operands o)
 	(void)model_use(&model, o.topic);
 	o.sub->is_encrypted = draw(4) != 0;
 	attach(o);
-	if (draw(2) == 0)
-		detach(o);
 }
 
 static void

@@ -127,16 +127,25 @@ func TestWarningLimit(t *testing.T) {
 	}
 }
 
-func TestWarningOfPublisherBeforeClose(t *testing.T) {
+func TestWarningBeforeClose(t *testing.T) {
 	standard := captureStandardLog()
 	c := must(bk.Connect(forever))
-	must(c.Publish(forever, t.Name(), nil))
+	outputOf("hub-sub", "-y", "-s", "bounded", "--bound", "9", "-c", "0", t.Name())
+	must(c.Subscribe(forever, t.Name(), "bounded", 0))
 	began := time.Now()
 	expect(t, c.Close(), nil)
 	if len(standard) == 0 && time.Since(began) < time.Second {
 		t.Fatal("Close did not wait for the logger")
 	}
-	standard.await(t, "its messages are not kept")
+	standard.await(t, "--bound")
+}
+
+func TestRefusalOfUnheardMessage(t *testing.T) {
+	strict, lossy := must(bk.Connect(forever)), must(bk.Connect(forever, "lossy yes"))
+	defer strict.Close()
+	defer lossy.Close()
+	expect(t, errorOf(strict.Publish(forever, t.Name(), nil)), bk.ErrNotStored)
+	must(lossy.Publish(forever, t.Name(), nil))
 }
 
 func TestWarningOfEachHandlerError(t *testing.T) {
