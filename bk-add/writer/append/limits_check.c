@@ -8,7 +8,8 @@
 #include <sys/param.h>
 
 static void
-warn_ignored(const char *log, const char *option, int64_t given, int64_t stored,
+warn_ignored(const struct bk_client *c, const char *log, const char *option,
+    int64_t given, int64_t stored,
     void (*print)(char *out, size_t size, int64_t value))
 {
 	char given_text[32] = "none", stored_text[32] = "none";
@@ -19,8 +20,9 @@ warn_ignored(const char *log, const char *option, int64_t given, int64_t stored,
 		print(stored_text, sizeof(stored_text), stored);
 	bk_log(BK_LOG_WARNING,
 	    "%s: --%s applies only to a new log, and this log's limit is %s; "
-	    "to change it, run 'bk-ledger set --%s %s %s'",
-	    log, option, stored_text, option, given_text, log);
+	    "to change it, run 'bk-ledger set --%s %s %s'%s",
+	    log, option, stored_text, option, given_text, log,
+	    c->tree->meta->append_only ? " on the server" : "");
 }
 
 static void
@@ -42,10 +44,10 @@ limits_check(struct bk_client *c, const struct options *o)
 		return (status == BK_ENONAME);
 	log = bk_named_log_reader_chain(r);
 	if (o->has_keep_size && o->keep_size != log->keep_bytes)
-		warn_ignored(o->target, "keep-size", o->keep_size,
+		warn_ignored(c, o->target, "keep-size", o->keep_size,
 		    log->keep_bytes, bk_print_size);
 	if (o->has_keep_time && o->keep_time / BK_MS != log->keep_age_ms)
-		warn_ignored(o->target, "keep-time", o->keep_time / BK_MS,
+		warn_ignored(c, o->target, "keep-time", o->keep_time / BK_MS,
 		    log->keep_age_ms, print_ms);
 	bk_named_log_reader_free(r);
 	return (true);

@@ -26,9 +26,9 @@ copy_volume() {
 }
 
 @test "the setting host is the default for --host" {
-	echo 'host web2' >settings
-	bk-add -C settings -m one 'app.%h'
-	bk-add -C settings --host web3 -m two 'app.%h'
+	echo 'host web2' >>"$XDG_CONFIG_HOME/bk/config"
+	bk-add -m one 'app.%h'
+	bk-add --host web3 -m two 'app.%h'
 	[ "$(bk-read app.web2 app.web3 | sort | xargs)" = 'one two' ]
 }
 
