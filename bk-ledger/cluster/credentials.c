@@ -214,7 +214,7 @@ check_cluster(const char *cluster)
 	if (strpbrk(cluster, "\"\r\n") != NULL ||
 	    bk_cluster_uri_parse(cluster, &uri, &why) != 0)
 		bk_usage("cluster '%s': %s", cluster, why);
-	if (uri.kind == BK_CLUSTER_LOCAL)
+	if (uri.kind != BK_CLUSTER_ZK)
 		bk_usage(
 		    "credentials applies only to a cluster in ZooKeeper; name one with --cluster");
 	bk_cluster_uri_fini(&uri);

@@ -161,7 +161,7 @@ destroy_cluster(struct bk_runtime *s, const char *id, bool yes, bool dry_run)
 	enum bk_status status;
 	int code;
 
-	if (s->local)
+	if (s->local || s->meta->serves_embedded)
 		bk_usage("destroy does not apply to an embedded cluster; "
 			 "remove its directory instead");
 	if ((status = bk_tree_instance(&s->tree, &instance)) != BK_OK)

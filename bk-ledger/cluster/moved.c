@@ -281,7 +281,8 @@ moved_retire_store(struct bk_runtime *s, const char *uri, bool dry_run)
 	int32_t version;
 	int code;
 
-	if (!s->local || strncasecmp(uri, "local:", 6) == 0)
+	if (!s->local || strncasecmp(uri, "local:", 6) == 0 ||
+	    strncasecmp(uri, "bk:", 3) == 0)
 		bk_usage(
 		    "moved applies to an embedded store, and its operand is "
 		    "the new cluster in ZooKeeper");

@@ -313,7 +313,8 @@ void
 protect_require_credentials(const char *action)
 {
 	if (bk_common.cluster == NULL ||
-	    strncasecmp(bk_common.cluster, "local:", 6) == 0)
+	    strncasecmp(bk_common.cluster, "local:", 6) == 0 ||
+	    strncasecmp(bk_common.cluster, "bk:", 3) == 0)
 		bk_usage("%s applies only to a cluster in ZooKeeper; only "
 			 "its owner can open an embedded store",
 		    action);

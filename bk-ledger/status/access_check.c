@@ -35,7 +35,7 @@ check_access(struct survey *v)
 	struct access a = {0};
 	enum bk_status status;
 
-	if (bk_common.auth_file == NULL || s->local) {
+	if (bk_common.auth_file == NULL || s->meta->ops->get_acl == NULL) {
 		bk_protection_warn(&s->tree);
 		return (BK_OK);
 	}

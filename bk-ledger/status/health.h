@@ -21,7 +21,9 @@ enum health_check {
 	HEALTH_COLLECTION,
 	HEALTH_HUBS,
 	HEALTH_SHIPPERS, /* This check is printed only if it has a finding. */
-	HEALTH_BACKUP,   /* This check is printed only if it has a summary. */
+	/* These two checks are printed only if they have a summary. */
+	HEALTH_GATE,
+	HEALTH_BACKUP,
 	HEALTH_CHECKS
 };
 

@@ -13,7 +13,7 @@ check_rekey(struct survey *v)
 	enum bk_status status;
 	struct bk_node node;
 
-	if (bk_common.auth_file == NULL || s->local)
+	if (bk_common.auth_file == NULL || s->meta->ops->get_acl == NULL)
 		return (BK_OK);
 	bk_tree_path(&s->tree, path, BK_DEDICATED_PATH);
 	status = bk_node_get(s->meta, path, BK_NO_WATCH, &node);

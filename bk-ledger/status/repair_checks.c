@@ -267,6 +267,12 @@ check_replicas(struct survey *v)
 	return (BK_OK);
 }
 
+static bool
+is_embedded(const struct survey *v)
+{
+	return (v->runtime->local || v->runtime->meta->serves_embedded);
+}
+
 enum bk_status
 check_repair(struct survey *v)
 {
@@ -293,7 +299,7 @@ check_repair(struct survey *v)
 		    "suspended; no repair service");
 	else
 		health_summary(h, HEALTH_REPAIR, "no repair service%s",
-		    v->runtime->local ? "; one machine needs none" : "");
+		    is_embedded(v) ? "; one machine needs none" : "");
 	if (r.off) {
 		if (r.until_ms > 0)
 			rows_time(r.until_ms, until);
@@ -302,7 +308,7 @@ check_repair(struct survey *v)
 		    r.until_ms > 0 ? " until " : "", until);
 		health_fix_ledger(h, "replicate --on", NULL, "");
 	}
-	if (!runs && !v->runtime->local) {
+	if (!runs && !is_embedded(v)) {
 		health_problem(h, HEALTH_REPAIR,
 		    "nothing restores the replicas of a lost bookie");
 		health_fix(h, "systemctl restart bk-replicate",

@@ -95,6 +95,20 @@ is_replaced(const struct bk_runtime_impl *in)
 	    bk_own_file_at(in->store_dir, AT_FDCWD, in->uri.dir) == 0);
 }
 
+/* A client of a gate may run a cluster of its own, whose bookie has a socket at the same
+ * path as the server's. It must therefore use TCP. */
+static const struct bk_endpoint *
+endpoint_for(const struct bk_runtime_impl *in,
+    const struct bk_service_info *service)
+{
+	if (!in->s.meta->serves_embedded)
+		return (bk_service_endpoint(service));
+	for (size_t i = 0; i < service->nendpoints; i++)
+		if (strcmp(service->endpoints[i].protocol, "bookie-rpc") == 0)
+			return (&service->endpoints[i]);
+	return (NULL);
+}
+
 static int
 resolve(void *arg, const char *id, struct bk_target *target)
 {
@@ -102,7 +116,7 @@ resolve(void *arg, const char *id, struct bk_target *target)
 	const struct bk_endpoint *e = NULL;
 
 	if (b != NULL && b->service != NULL)
-		e = bk_service_endpoint(b->service);
+		e = endpoint_for(arg, b->service);
 	if (e == NULL || is_replaced(arg))
 		return (-1);
 	target->kind = strcmp(e->protocol, "bookie-unix") == 0 ?

@@ -57,6 +57,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		require(bk_meta_path_valid(uri.root));
 		check_again(&uri);
 		bk_cluster_uri_fini(&uri);
+	} else if (uri.kind == BK_CLUSTER_GATE) {
+		require(strchr(uri.hosts, ':') != NULL && uri.dir == NULL);
+		bk_cluster_uri_fini(&uri);
 	} else {
 		require(uri.dir[0] != '\0');
 		bk_cluster_uri_fini(&uri);

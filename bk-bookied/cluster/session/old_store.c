@@ -37,8 +37,9 @@ old_store_retire(struct bk_loop *loop, const struct bk_tree *tree,
 	char path[PATH_MAX], dir[PATH_MAX], *old_id, *id = NULL;
 
 	(void)snprintf(path, sizeof(path), "%s/../store", data_dir);
-	if (uri == NULL || strncasecmp(uri, "local:", 6) == 0 ||
-	    realpath(path, dir) == NULL ||
+	/* Behind a gate, the store may be the very one that is in use. */
+	if (uri == NULL || tree->meta->serves_embedded ||
+	    strncasecmp(uri, "local:", 6) == 0 || realpath(path, dir) == NULL ||
 	    (old_id = read_id(loop, dir)) == NULL)
 		return;
 	if (bk_tree_instance(tree, &id) == BK_OK && strcmp(id, old_id) == 0) {

@@ -43,6 +43,22 @@ test_local_uri(const char *text, const char *dir)
 }
 
 static void
+test_gate_uri(const char *text, const char *hosts)
+{
+	struct bk_cluster_uri uri;
+	const char *why = "";
+
+	tap_case("%s is accepted", text);
+	if (!ok(bk_cluster_uri_parse(text, &uri, &why) == 0, "%s is parsed",
+		text))
+		return;
+	is_int(uri.kind, BK_CLUSTER_GATE, "the kind is a gate");
+	is_str(uri.hosts, hosts, "the hosts");
+	is_str(uri.root, "/ledgers", "the default root");
+	bk_cluster_uri_fini(&uri);
+}
+
+static void
 test_invalid_uri(const char *text, const char *reason)
 {
 	struct bk_cluster_uri uri;
@@ -137,6 +153,10 @@ main(void)
 		test_invalid_uri("zk://h/l", "built without ZooKeeper");
 	test_local_uri("local:/var/lib/bk", "/var/lib/bk");
 	test_local_uri("LOCAL:here", "here");
+	test_gate_uri("bk://one", "one:3180");
+	test_gate_uri("BK://one:1,[::1]/", "one:1,[::1]:3180");
+	test_invalid_uri("bk://", "missing host");
+	test_invalid_uri("bk://one/ledgers", "unexpected path");
 	test_invalid_uri("", "invalid cluster URI");
 	test_invalid_uri("zk", "invalid cluster URI");
 	test_invalid_uri("zks://h/l", "invalid cluster URI");

@@ -1,7 +1,8 @@
 /*
- * meta_suite.c - tests of the contract in meta.h, run against both the embedded
- * store and a ZooKeeper server.
+ * meta_suite.c - tests of the contract in meta.h, run against the embedded
+ * store, a gate and a ZooKeeper server.
  */
+#include "t/lib/gate_process.h"
 #include "t/lib/meta_client.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
@@ -17,20 +18,20 @@ static const char *kind;
 
 /* The session timeout is long, so that the session does not expire while the
  * test starts a child process on a busy machine. */
-static const struct bk_meta_config config = {
+static struct bk_meta_config config = {
     .session_timeout = 20 * BK_SECOND,
     .connect_timeout = META_LIMIT,
     .create = true,
     .label = "test",
 };
 /* A short session, for a process that the test kills. */
-static const struct bk_meta_config brief = {
+static struct bk_meta_config brief = {
     .session_timeout = BK_SECOND,
     .connect_timeout = META_LIMIT,
     .create = true,
     .label = "test",
 };
-static const struct bk_meta_config with_thread = {
+static struct bk_meta_config with_thread = {
     .session_timeout = 20 * BK_SECOND,
     .connect_timeout = META_LIMIT,
     .create = true,
@@ -650,6 +651,21 @@ test_embedded(void)
 }
 
 static void
+test_gate(void)
+{
+	struct gate_process gate;
+
+	gate_process_init(&gate, "own");
+	config.trust = with_thread.trust = gate_process_trust("full");
+	cluster = gate.uri;
+	kind = "gate";
+	run_suite();
+	bk_trust_close(config.trust);
+	config.trust = with_thread.trust = NULL;
+	gate_process_fini(&gate);
+}
+
+static void
 test_zookeeper(void)
 {
 	struct zookeeper z;
@@ -672,10 +688,13 @@ main(int argc, char **argv)
 
 	loop = bk_loop_new();
 	if (argc == 3) { /* child process: keep an ephemeral node */
+		if (strncmp(argv[1], "bk:", 3) == 0)
+			brief.trust = gate_process_trust("full");
 		meta_client_open(&c, loop, argv[1], &brief);
 		return (c.meta == NULL ? 1 : meta_hold(&c, argv[2]));
 	}
 	test_embedded();
+	test_gate();
 	/* t/run sets this variable if the client or the server is absent. */
 	if (getenv("BK_TEST_ZOOKEEPER_LACKS") == NULL)
 		test_zookeeper();
