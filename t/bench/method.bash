@@ -117,6 +117,10 @@ print_method() {
 	goal is 1.5. Its rows for 10 Mbit/s also limit the proxy's rate. Both sides then move
 	108 MB with zstd and keep the messages; the goal is 1.3.
 
+	"gate" uses one server and the keys of admitted machines. It counts round trips as
+	"round_trips" does. The reference for its transfers has the same encrypted bookie, and
+	opens the embedded store directly. Each of its 1,000 machines follows one file.
+
 	"one_line" counts round trips without a clock: a proxy withholds all responses until
 	the command sleeps. The log or topic exists, and the command finds it through ZooKeeper.
 	bk-ship stores one new line of a file, in a log with a fixed name or, as in the README's

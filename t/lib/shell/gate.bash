@@ -31,6 +31,11 @@ new_machine() {
 	bk-bookied --keygen "$dir/$1.key"
 }
 
+# admit_machine NAME [RIGHT...]: creates a machine and admits it.
+admit_machine() {
+	bk-ledger admit "$1" "$(new_machine "$1")" "${@:2}"
+}
+
 # list_machine NAME [RIGHT...]: creates a machine, lists it in the server's peers file, and
 # waits until the daemons have reloaded that. Without rights, the machine has all.
 list_machine() {

@@ -6,12 +6,12 @@
 load ../../lib/shell/common
 load ../../lib/shell/gate
 
-# copies LOG: prints the write quorum of the last ledger.
+# copies LOG: prints the write quorum of the log's only ledger.
 copies() {
-	bk-ledger show -J "$(bk-ledger list -J "$1" | jq -s 'last.ledger')" | jq .write_quorum
+	bk-ledger list -o '%W\n' "$1"
 }
 
-@test "a machine writes and reads a log, with as many copies as the server has bookies" {
+@test "a machine writes and reads a log, with as many copies as the server's programs" {
 	new_gated_cluster
 	list_machine web
 	seq 1000 | on web bk-add one
@@ -20,7 +20,7 @@ copies() {
 	[ "$(bk-read one)" = "$(seq 1000)" ]
 	start_bookie b2
 	seq 3 | on web bk-add two
-	[ "$(copies one) $(copies two)" = "1 2" ]
+	[ "$(copies one) $(copies two)" = '1 2' ]
 }
 
 @test "a machine publishes and subscribes" {
@@ -31,4 +31,91 @@ copies() {
 	on web hub-pub -m hello news
 	run -0 on web hub-sub -c 1 -s reader news
 	[ "$output" = hello ]
+}
+
+@test "a client without a key, or with an unknown one, is refused" {
+	new_gated_cluster
+	new_machine stranger
+	run -77 on stranger bk-ledger list
+	[[ $output = *"gate 127.0.0.1:${port[gate]}: the peer rejected this program's key"* ]]
+	run -78 bk-ledger list -C /dev/null --cluster "bk://127.0.0.1:${port[gate]}"
+	[[ $output = *'needs the settings key-file and peers-file'* ]]
+}
+
+@test "a client tries the next address" {
+	new_gated_cluster
+	list_machine web
+	on web bk-add --cluster "bk://127.0.0.1:$(free_port),127.0.0.1:${port[gate]}" -m line log
+}
+
+@test "a gate refuses ZooKeeper, missing keys, and a store that has a gate" {
+	new_gated_cluster
+	run -78 bk-gate -t --cluster zk://127.0.0.1/ledgers
+	[[ $output = *'serves only an embedded metadata store'* ]]
+	run -78 bk-gate -C /dev/null --listen 127.0.0.1:0
+	[[ $output = *'needs the settings key-file and peers-file'* ]]
+	run -75 bk-gate --listen 127.0.0.1:0
+	[[ $output = *'another gate already serves'* ]]
+	bk-gate -t
+}
+
+@test "status shows the gate, on the server and on a client" {
+	new_gated_cluster 2
+	list_machine web
+	run -0 bk-ledger status
+	grep -E "^gate\s+ok\s+running at 127.0.0.1:${port[gate]}" <<<"$output"
+	run -0 on web bk-ledger status
+	grep -E '^gate\s+ok' <<<"$output"
+	stop gate
+	[ "$status" = 0 ]
+	run -1 bk-ledger status
+	[[ $output = *'the gate is down'*'systemctl restart bk-gate'* ]]
+	run -1 on web bk-ledger status
+	[[ $output = *'Connection refused'*'systemctl restart bk-gate'* ]]
+}
+
+@test "commands for ZooKeeper refuse a gate" {
+	new_gated_cluster
+	list_machine web
+	run -64 on web bk-ledger cluster destroy -y --id any
+	[[ $output = *'does not apply to an embedded cluster'* ]]
+	run -64 on web bk-ledger cluster protect
+	[[ $output = *'applies only to a cluster in ZooKeeper'* ]]
+}
+
+@test "a bookie that uses the gate does not retire the store beside its data" {
+	new_gated_cluster
+	list_machine other
+	mkdir b2
+	ln -s ../cluster b2/store
+	BK_CLUSTER=bk://127.0.0.1:${port[gate]} start_bookie b2
+	bk-add -m line log
+}
+
+@test "systemd starts the gate through its socket, and the gate serves metrics" {
+	new_gated_cluster
+	list_machine web
+	stop gate
+	metrics=127.0.0.1:$(free_port)
+	start gate systemd-socket-activate -l "127.0.0.1:${port[gate]}" -E BK_CONFIG -E BK_CLUSTER \
+	    -E ASAN_OPTIONS bk-gate --metrics "$metrics"
+	wait_until 60 listens "${port[gate]}"
+	on web bk-add -m line log
+	curl -sf "http://$metrics/ready"
+	curl -sf "http://$metrics/metrics" | grep -E '^bk_gate_requests_total [1-9]'
+}
+
+@test "a slow link is not taken for a failed gate" {
+	new_gated_cluster
+	list_machine web
+	slow=$(free_port)
+	# The list of names is one response, which takes longer than the session's timeout.
+	mkdir in
+	for n in {100..199}; do echo line >"in/$(printf "$n%0150d" 0)"; done
+	bk-ship -E 1 -W 1 -A 1 %f "$PWD/in/*"
+	start link wan -r 1200 -w 600 "$slow" "${port[gate]}"
+	wait_until 60 grep -q listening link.out
+	run -0 --separate-stderr on web bk-read -v --cluster "bk://127.0.0.1:$slow" --match '199*' -o '%s\n'
+	[ "$output" = line ]
+	[[ $stderr != *'metadata store'* ]]
 }

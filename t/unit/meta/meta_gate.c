@@ -191,7 +191,7 @@ test_expiry(void)
 static void
 test_freeze(void)
 {
-	struct meta_result write, read;
+	struct meta_result write = {0}, read = {0};
 	struct meta_client c;
 	uint64_t session;
 
@@ -228,7 +228,7 @@ test_freeze(void)
 static void
 test_restart(int signo)
 {
-	struct meta_result write;
+	struct meta_result write = {0};
 	struct meta_client c;
 
 	tap_case("the sessions end with the gate, after signal %d", signo);
@@ -273,7 +273,7 @@ test_other_cluster(void)
 static enum bk_status
 write_if_unchanged(const char *path, const struct bk_node_stat *seen)
 {
-	struct meta_result r;
+	struct meta_result r = {0};
 	struct bk_meta_call *call = bk_meta_call_new(BK_META_CALL_SET, "/late",
 	    meta_bytes(""), meta_on_result, &r);
 

@@ -1,0 +1,122 @@
+#!/usr/bin/env bats
+# The programs of an admitted machine lose and repeat nothing while its server fails.
+# stores: local
+# limit: 300 s
+
+# shellcheck disable=SC2154 # variables of common.bash
+load ../../lib/shell/common
+load ../../lib/shell/gate
+
+# Small ledgers make the writers use the metadata all the time.
+writer=(--roll-size 200)
+
+start_machine() {
+	new_gated_cluster
+	start_hub h1 --ensemble 1 --shards 1
+	admit_machine web publish=jobs subscribe=jobs
+	: >input
+	mkfifo pipe
+	exec 7<>pipe
+	on web bk-add -m 0 "${writer[@]}" piped.web
+	start shipper exec_on web bk-ship -F "${writer[@]}" shipped.web "$PWD/input"
+	start piped exec_on web bk-add "${writer[@]}" piped.web pipe 7>&-
+	BK_CLUSTER=bk://127.0.0.1:${port[gate]} start listener with_ready_fd listener.ready \
+	    bk-listen -C web.conf --ready-fd 5 \
+	    "${writer[@]}" heard.web unix:socket
+	start follower exec_on web bk-read -F --wait piped.web
+	on web hub-sub -s work --shared -c 0 jobs
+	start worker exec_on web hub-sub -s work --shared jobs -- sh -c 'cat; echo'
+	await_ready listener
+	sent=0
+}
+
+# send: gives ten more numbers to each program.
+send() {
+	seq $((sent + 1)) $((sent += 10)) >batch
+	tee -a input <batch >&7
+	socat -u OPEN:batch UNIX-CONNECT:socket
+	cat batch >>unpublished
+}
+
+has_all() {
+	bk-read "$1" 2>/dev/null | grep -vx 0 | sort -n | cmp -s - input
+}
+
+has_printed_all() {
+	grep -x '[1-9][0-9]*' "$1.out" | sort -n | cmp -s - input
+}
+
+catches_up() {
+	send
+	on web hub-pub jobs unpublished
+	rm unpublished
+	wait_until 90 has_all shipped.web
+	wait_until 90 has_all piped.web
+	wait_until 90 has_all heard.web
+	wait_until 90 has_printed_all follower
+	wait_until 90 has_printed_all worker
+}
+
+has_kept_order() {
+	bk-read shipped.web | cmp - input
+	bk-read piped.web | tail -n +2 | cmp - input
+	tail -n +2 follower.out | cmp - input
+	run -1 grep 'refused a request' gate.log
+}
+
+@test "programs continue across restarts and kills of the gate" {
+	start_machine
+	for signal in TERM KILL KILL TERM KILL; do
+		catches_up
+		send
+		stop gate "$signal"
+		send
+		start_gate
+	done
+	catches_up
+	has_kept_order
+}
+
+@test "programs continue after the gate was frozen or down for longer than their sessions" {
+	start_machine
+	catches_up
+	send
+	suspend_process gate
+	send
+	wait_until 60 grep -q 'no contact' shipper.log
+	kill -CONT "${pid[gate]}"
+	catches_up
+	stop gate KILL
+	send
+	wait_until 60 grep -q 'cannot reconnect' shipper.log
+	start_gate
+	catches_up
+	has_kept_order
+}
+
+@test "programs continue after a restart of the whole server" {
+	start_machine
+	catches_up
+	# A killed hub may deliver its latest jobs again.
+	stop h1
+	stop gate KILL
+	stop b1 KILL
+	send
+	start_bookie b1
+	start_gate
+	start_hub h1 --ensemble 1 --shards 1
+	catches_up
+	has_kept_order
+}
+
+@test "the lock of a killed machine ends with its session" {
+	new_gated_cluster
+	admit_machine web
+	echo 1 >input
+	start shipper exec_on web bk-ship -F log.web "$PWD/input"
+	wait_until 60 has_all log.web
+	suspend_process shipper
+	echo 2 >>input
+	bk-add --wait=1m -E 1 -W 1 -A 1 -m 2 log.web
+	has_all log.web
+}
