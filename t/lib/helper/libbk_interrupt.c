@@ -97,6 +97,8 @@ outage(void)
 	CHECK(sigaction(SIGALRM, &action, NULL) == 0);
 	MUST(bk_write_log(c, "log", 0, NULL, &a));
 	MUST(bk_write_log(c, "closing", 0, NULL, &closing));
+	MUST(bk_subscribe(c, "other", "me", 0, NULL, &subscription));
+	MUST(bk_subscription_close(subscription));
 	MUST(bk_write_topic(c, "topic", NULL, &topic));
 	MUST(bk_subscribe(c, "topic", "me", 0, NULL, &subscription));
 	MUST(bk_read_log(c, "log", NULL, BK_FOLLOW, NULL, &s));

@@ -17,12 +17,31 @@ count_fork(void)
 	forks++;
 }
 
+static _Atomic bool is_warned;
+
 static void
 count_warning(void *connection, const char *line)
 {
 	warnings += strstr(line, "no cluster is configured") != NULL;
-	if (connection != NULL)
-		EXPECT(BK_INVALID, bk_delete_log(connection, "log"));
+	if (connection == NULL)
+		return;
+	EXPECT(BK_INVALID, bk_delete_log(connection, "log"));
+	is_warned = true;
+}
+
+/* The library warns about a receiver that waits while its window is full. */
+static void
+cause_warning(struct bk_connection *c)
+{
+	const struct bk_item *item;
+	struct bk_subscription *s;
+
+	MUST(bk_subscribe(c, "t", "me", 0, "window 1", &s));
+	MUST(bk_publish(c, "t", "", 0, NULL));
+	MUST(bk_receive(s, -1, &item));
+	while (!is_warned)
+		EXPECT(BK_AGAIN, bk_receive(s, 1000, &item));
+	MUST(bk_subscription_close(s));
 }
 
 static int
@@ -63,7 +82,7 @@ traces(void)
 	c = connect_with(NULL);
 	bk_set_logger(count_warning, c);
 	write_line(c, "log", "one");
-	MUST(bk_publish(c, "nobody", "", 0, NULL));
+	cause_warning(c);
 	bk_disconnect(c);
 	for (int i = 1; i < NSIG; i++)
 		CHECK(sigaction(i, NULL, &after) == -1 ||

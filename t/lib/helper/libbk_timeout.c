@@ -179,7 +179,7 @@ expiry(void)
 	INSIST(bk_create_ledger(c, NULL, NULL, &ledger));
 	INSIST(bk_write_log(c, "log", BK_FENCE, NULL, &wal));
 	INSIST(bk_write_log(c, "closing", BK_FENCE, NULL, &closing));
-	INSIST(bk_write_topic(c, "topic", NULL, &topic));
+	INSIST(bk_write_topic(c, "topic", "lossy", &topic));
 	INSIST(bk_read_log(c, "long", NULL, 0, NULL, &stream));
 	INSIST(bk_subscribe(c, "other", "me", BK_FENCE, NULL, &subscription));
 	pause_at("ready");
@@ -210,7 +210,7 @@ late_response(void)
 {
 	uint64_t before, after, ticket;
 
-	c = connect_with("timeout 5min");
+	c = connect_with("timeout 5min\nlossy");
 	MUST(bk_publish(c, "topic", "x", 1, &before));
 	MUST(bk_write_topic(c, "topic", NULL, &topic));
 	topic->timeout = BK_MS;

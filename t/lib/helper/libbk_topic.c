@@ -126,8 +126,8 @@ fairness(void)
 	struct bk_appender *quiet, *busy;
 	uint64_t ticket = 0;
 
-	MUST(bk_write_topic(c, "t", NULL, &quiet));
-	MUST(bk_write_topic(c, "t", NULL, &busy));
+	MUST(bk_write_topic(c, "t", "lossy", &quiet));
+	MUST(bk_write_topic(c, "t", "lossy", &busy));
 	for (int i = 0; ticket == 0 || bk_wait(quiet, ticket, 0, NULL) != BK_OK;
 	     i++) {
 		CHECK(i < 2000000);

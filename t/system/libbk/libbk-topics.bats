@@ -67,6 +67,7 @@ exchanges_headers() {
 }
 
 @test "invalid headers, times and settings are refused, and the largest message passes" {
+	hub-sub -s x -c 0 t
 	libbk_message limits
 }
 

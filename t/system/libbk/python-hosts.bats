@@ -207,5 +207,6 @@ survives_outage() {
 
 @test "a topic stores the messages of bk.aio in the order of the calls" {
 	start_servers
+	hub-sub -s x -c 0 t
 	succeeds guest.py order
 }

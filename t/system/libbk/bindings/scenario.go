@@ -79,6 +79,7 @@ func sendField(c *bk.Conn) {
 	must(a.Append(forever, record.data[:]))
 	must(a.Append(forever, nil))
 	expect(a.Close(forever), nil)
+	expect(must(c.Subscribe(forever, "fields", "me", 0)).Close(forever), nil)
 	must(c.Publish(forever, "fields", record.data[:]))
 	must(c.Publish(forever, "fields", nil))
 }
