@@ -118,9 +118,9 @@ pass_over(struct attachment *a, const struct record *m)
 {
 	if (!bk_hub_has_recipient(m->body) ||
 	    bk_hub_is_recipient(m->body,
-		a->is_transient ?
-		    filter_viewed(a->filter) :
-		    intern_text(a->deliver->hub->names, a->subscriber)))
+		intern_text(a->deliver->hub->names, a->subscriber)) ||
+	    (a->is_transient &&
+		bk_hub_is_recipient(m->body, filter_viewed(a->filter))))
 		return (false);
 	/* A reader of the stored messages may be waiting for this id. */
 	if (a->is_transient && a->is_native)
