@@ -1,5 +1,5 @@
 /*
- * free_space.c - a library that makes fstatvfs() report a file system of 1,000,000 KiB.
+ * free_space.c - a library that makes statvfs(3) report a file system of 1,000,000 KiB.
  *
  * The environment variable FREE_KIB is the free space on it.
  */
@@ -20,4 +20,11 @@ fstatvfs(int fd, struct statvfs *out)
 	    .f_bfree = available,
 	    .f_bavail = available};
 	return (0);
+}
+
+int
+statvfs(const char *path, struct statvfs *out)
+{
+	(void)path;
+	return (fstatvfs(-1, out));
 }

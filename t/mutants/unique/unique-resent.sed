@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_unique.c
 # case: a waiting publisher may resend for long, but keeps the id from nobody
 # expect: its request is still known
-s/q->numbers.first == number/false/
+s/~UNIQUE_DELAYED) == 0/~UNIQUE_DELAYED) == UINT64_MAX/

@@ -31,12 +31,12 @@ refuses_plain() {
 	cmp in rest
 	run -66 hub-pub --unique a -m first t
 	run -66 hub-pub --delay 1ms -m delayed t
-	[ -z "$(hub-relay --list topics)" ]
+	prints_nothing hub-relay --list topics
 	hub-sub -s x -c 0 t
 	hub-sub -s x --unsubscribe -y t
 	run -66 hub-pub --unique a -m second t
 	run -66 hub-pub --delay 1d -m delayed t
-	[ -z "$(hub-pub --list t)" ]
+	prints_nothing hub-pub --list t
 	hub-sub -s x -c 0 t
 	hub-pub --unique a -m third t
 	[ "$(stored t)" = third ]
@@ -101,12 +101,12 @@ refuses_plain() {
 
 @test "the last consumer of a subscription decides whether it is sealed" {
 	sealed_queue t
-	[ -z "$(stored t)" ]
+	prints_nothing timeout 120 hub-sub -q -s x --drain t
 	hub-pub -m one t
 	hub-sub -s x --seal key --lag t
 	hub-pub -m two t
 	[ "$(stored t)" = 'one two' ]
-	[ -z "$(stored --shared --seal key t)" ]
+	prints_nothing timeout 120 hub-sub -q -s x --drain --shared --seal key t
 	refuses_plain t
 }
 
@@ -115,7 +115,7 @@ refuses_plain() {
 	refuses_plain p.new
 	hub-sub -s x --lag --match 'p.*'
 	refuses_plain p.newer
-	[ -z "$(stored --match 'p.*')" ]
+	prints_nothing timeout 120 hub-sub -q -s x --drain --match 'p.*'
 	hub-pub -m plain p.new
 	hub-pub -m plain p.newest
 }
@@ -144,7 +144,6 @@ refuses_plain() {
 	[ "$(xargs <live.out)" = 'one two' ]
 	stop h1 KILL
 	start_hub h1
-	[ "$(hub-sub -s x --lag t)" = 2 ]
 	[ "$(stored --seal key t)" = 'one two' ]
 	hub-pub --probe unused
 }

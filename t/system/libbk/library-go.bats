@@ -75,6 +75,7 @@ readme_program() {
 }
 
 @test "a first call waits for a hub that is restarting, logs that once, and holds up no log" {
+	hub-sub -s reader -c 0 TestFirstCall
 	stop h1
 	start caller env MALLOC_PERTURB_=1 "$BATS_FILE_TMPDIR/tests" -test.run TestFirstCall
 	wait_until 120 grep -q 'the log is written' caller.out

@@ -43,9 +43,8 @@ is_told_once() {
 	[[ $output != *"$WARNING"* ]]
 }
 
-# The marker's confirmation also confirms the report of the loss.
-has_no_backlog() {
-	in_region ams hub-relay --list regions -J | jq -e '.backlog == 0' >/dev/null
+link_has() {
+	in_region ams hub-relay --list regions -J | jq -e "$1" >/dev/null
 }
 
 # bats test_tags=slow
@@ -53,15 +52,18 @@ has_no_backlog() {
 	two_regions
 	restart_bookie 210000
 	fall_behind
-	suspend_process ams-h1
+	# The hub notes the start of the lag within a second.
+	wait_until 60 link_has '.lag_ms > 3000'
+	stop ams-h1
 	set_clock 8 8
-	kill -CONT "${pid[ams-h1]}"
+	start_source
 	# The hub queries the bookies every ten seconds.
 	run ! wait_until 25 grep -q 'replication lag exceeds' ams-h1.log
 	restart_bookie 190000
-	wait_until 120 grep -q 'replication lag exceeds' ams-h1.log
+	wait_until 60 grep -q 'replication lag exceeds' ams-h1.log
 }
 
+# bats test_tags=quick
 @test "a subscriber that was away is told of a discarded backlog, despite restarts" {
 	two_regions
 	fall_behind --peer-keep 1s
@@ -70,8 +72,9 @@ has_no_backlog() {
 	start_source
 	start_receiver
 	await_text fra-h1.log "$WARNING"
-	in_region ams hub-pub -m marker t
-	wait_until 60 has_no_backlog
+	# The confirmation of a later message also confirms the report of the loss.
+	in_region ams hub-pub -m later t
+	wait_until 60 link_has '.backlog == 0'
 	stop fra-h1
 	start_receiver
 	is_told_once

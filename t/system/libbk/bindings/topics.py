@@ -91,6 +91,7 @@ def delays() -> None:
         appender.append(b"early", at=tomorrow)
         cluster.publish("later", b"due", headers={"n": "0"}, at=datetime.min)
         appender.append(b"due", headers={"n": "1"}, delay=1e-5)
+        cluster.subscribe("overdue", "me").close()
         assert cluster.publish("overdue", b"x", delay=-1) == 1
     asyncio.run(publish())
     assert sorted(m.headers["n"] for m in islice(subscription, 4)) == list("0123")
@@ -115,6 +116,7 @@ def unique() -> None:
 
 def patterns() -> None:
     cluster = bk.connect()
+    cluster.subscribe("out", "other").close()
     with cluster.subscribe("in.*", "me", pattern=True) as subscription:
         for topic in 2 * ("in.a", "out", "in.b"):
             cluster.publish(topic, topic.encode())

@@ -76,7 +76,13 @@ test_time_limit(struct rig *r)
 	    "messages are retained for a remote region for a limited time");
 	rig_advance(r, KEEP_MS / 2 * BK_MS);
 	is_int(remote->lost, 0, "nothing is dropped within the time limit");
+	remotes.is_keep_default = true;
 	rig_advance(r, KEEP_MS * BK_MS);
+	ok(remote->lost == 0 && remotes.needs_space_check,
+	    "by default, free space keeps the backlog");
+	remotes.is_short_of_space = true;
+	rig_advance(r, 2 * BK_SECOND);
+	remotes.is_keep_default = remotes.is_short_of_space = false;
 	is_int(remote->lost, 3,
 	    "three messages are dropped after the time limit");
 	(void)publish_to(here, "a", "4");
