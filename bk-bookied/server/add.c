@@ -67,6 +67,7 @@ add_entry(struct client *c, const struct bk_request *req)
 {
 	struct server *s = c->server;
 	struct store_add add = {
+	    .rules = c->rules,
 	    .master_key = req->master_key,
 	    .entry = req->body,
 	    .time_ms = req->time_ms,

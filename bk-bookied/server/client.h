@@ -30,6 +30,9 @@ enum {
 TAILQ_HEAD(client_list, client);
 
 struct client {
+	/* During a request that changes a ledger, the rules for a peer that may only
+	 * append. Otherwise NULL. */
+	const struct append_rules *rules;
 	struct server *server;
 	struct bk_server_conn peer;
 	struct pending_responses pending; /* Responses that wait for a sync. */

@@ -10,6 +10,8 @@ enum served
 write_lac(struct client *c, const struct bk_request *req)
 {
 	struct store *store = c->server->store;
+	uint8_t corrected[BK_LAC_PACKET_MAX];
+	struct bk_bytes packet = req->body;
 	uint64_t position = 0;
 	enum bk_status status;
 
@@ -19,13 +21,17 @@ write_lac(struct client *c, const struct bk_request *req)
 	if (req->body.len < PACKET_MIN || req->body.len > BK_LAC_PACKET_MAX ||
 	    (int64_t)bk_be64_get(req->body.data) != req->ledger_id)
 		status = BK_EBADREQ;
+	else if (c->rules != NULL &&
+	    store_correct_lac(store, c->rules, req->ledger_id, &packet,
+		corrected) != BK_OK)
+		status = BK_EBADREQ;
 	else if ((req->flags & BK_REQ_VOLATILE) != 0)
-		status = store_note_lac(store, req->master_key, req->body);
+		status = store_note_lac(store, req->master_key, packet);
 	else if (store_readonly(store, NULL))
 		status = BK_EREADONLY;
 	else
-		status = store_write_lac(store, req->master_key, req->body,
-		    &position);
+		status =
+		    store_write_lac(store, req->master_key, packet, &position);
 	if (status == BK_ECANCELED)
 		return (SERVED_DEFERRED);
 	respond_status(c, req, status, position);

@@ -9,6 +9,9 @@
  */
 #include "bk-bookied/server/ledger_name.h"
 
+#include "bk-bookied/store/store.h"
+#include "client/core/credentials.h"
+#include "client/ledger/ledger_times.h"
 #include "meta/chain/chain.h"
 #include "meta/store/node.h"
 
@@ -23,6 +26,10 @@ struct slot {
 	int64_t ledger_id;
 	struct ledger_names *names;
 	struct bk_fiber *lookup;
+	/* The lookup sets a watch, and `has_changed` is true once that has fired. */
+	bool is_watched, has_changed;
+	bool has_rules;
+	struct append_rules rules;
 	size_t len;
 	uint8_t name[BK_NAME_MAX];
 };
@@ -67,6 +74,31 @@ copy_name(struct slot *s, const struct bk_ledger_meta *m)
 }
 
 static void
+copy_rules(struct slot *s, const struct bk_ledger_meta *m)
+{
+	struct bk_ledger_keys keys;
+
+	s->has_rules = bk_ledger_has_chain(m) &&
+	    bk_ledger_keys_derive(m, NULL, &keys) == BK_OK;
+	if (!s->has_rules)
+		return;
+	s->rules = (struct append_rules){.digester = keys.digester,
+	    .lag_ms = bk_ledger_declared_lag(m),
+	    .is_closed = m->state == BK_LEDGER_CLOSED,
+	    .gets_every_entry =
+		m->ack_quorum == m->ensemble_size && m->nfragments == 1};
+	memcpy(s->rules.master_key, keys.key, sizeof(keys.key));
+}
+
+static void
+on_change(void *slot, enum bk_watch_event event, const char *path)
+{
+	(void)event;
+	(void)path;
+	((struct slot *)slot)->has_changed = true;
+}
+
+static void
 look_up(void *arg)
 {
 	struct slot *s = arg;
@@ -77,9 +109,13 @@ look_up(void *arg)
 	if (bk_fiber_cancelled())
 		return;
 	bk_meta_sync(n->tree->meta, n->tree->root, bk_meta_ignore, NULL);
-	status = bk_ledger_read(n->tree, s->ledger_id, BK_NO_WATCH, &m, NULL);
-	if (status == BK_OK)
+	status = bk_ledger_read(n->tree, s->ledger_id,
+	    s->is_watched ? (struct bk_watch){on_change, s} : BK_NO_WATCH, &m,
+	    NULL);
+	if (status == BK_OK) {
 		copy_name(s, &m);
+		copy_rules(s, &m);
+	}
 	bk_ledger_meta_fini(&m);
 	if (status == BK_ECANCELED)
 		return;
@@ -95,24 +131,54 @@ look_up(void *arg)
 		s->state = EMPTY;
 }
 
+static void
+start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id,
+    bool watches)
+{
+	if (s->is_watched)
+		bk_meta_unwatch(n->tree->meta, on_change, s);
+	s->is_watched = watches;
+	s->has_changed = false;
+	s->ledger_id = ledger_id;
+	s->names = n;
+	s->len = 0;
+	s->status = BK_ETOOMANY;
+	s->state = bk_fiber_start(n->tree->meta->env, &s->lookup, look_up, s) ==
+		BK_OK ?
+	    PENDING :
+	    EMPTY;
+}
+
 enum bk_status
 ledger_name(struct ledger_names *n, int64_t ledger_id, struct bk_bytes *name)
 {
 	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
 
 	if (s->state == EMPTY ||
-	    (s->state == RESOLVED && s->ledger_id != ledger_id)) {
-		s->ledger_id = ledger_id;
-		s->names = n;
-		s->len = 0;
-		s->status = BK_ETOOMANY;
-		s->state = bk_fiber_start(n->tree->meta->env, &s->lookup,
-			       look_up, s) == BK_OK ?
-		    PENDING :
-		    EMPTY;
-	}
+	    (s->state == RESOLVED && s->ledger_id != ledger_id))
+		start_lookup(n, s, ledger_id, false);
 	if (s->state == PENDING)
 		return (BK_ECANCELED);
 	*name = (struct bk_bytes){s->name, s->len};
 	return (s->status);
+}
+
+enum bk_status
+ledger_rules(struct ledger_names *n, int64_t ledger_id,
+    const struct append_rules **rules)
+{
+	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
+	struct bk_bytes name;
+	enum bk_status status = ledger_name(n, ledger_id, &name);
+
+	if (status != BK_OK)
+		return (status);
+	if (!s->has_rules)
+		return (BK_EUA);
+	if (!s->rules.is_closed && (!s->is_watched || s->has_changed)) {
+		start_lookup(n, s, ledger_id, true);
+		return (s->state == PENDING ? BK_ECANCELED : s->status);
+	}
+	*rules = &s->rules;
+	return (BK_OK);
 }

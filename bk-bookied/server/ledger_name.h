@@ -32,5 +32,13 @@ void ledger_names_free(struct ledger_names *n);
  */
 enum bk_status ledger_name(struct ledger_names *n, int64_t ledger_id,
     struct bk_bytes *name);
+/*
+ * Get the rules for adds to a ledger by a peer that may only append. The ledger's metadata
+ * is watched until it is closed. *rules is valid until the next call of either function.
+ * The results are those of ledger_name(), and BK_EUA if the ledger is not part of a log.
+ */
+struct append_rules;
+enum bk_status ledger_rules(struct ledger_names *n, int64_t ledger_id,
+    const struct append_rules **rules);
 
 #endif

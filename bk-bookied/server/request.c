@@ -136,22 +136,44 @@ may_intend(struct client *c, const struct bk_request *req)
 	    bk_server_conn_has_right(peer, BK_MAY_ADMIN, req->name));
 }
 
+/* Set c->rules if the peer may only append. With another master key, it could lock the
+ * servers out of the ledger at a bookie that does not have it yet. */
+static enum bk_status
+find_append_rules(struct client *c, const struct bk_request *req)
+{
+	enum bk_status status;
+
+	if (req->op == BK_OP_FORCE || !bk_server_conn_is_append_only(&c->peer))
+		return (BK_OK);
+	status = ledger_rules(c->server->names, req->ledger_id, &c->rules);
+	if (status == BK_OK &&
+	    !bk_bytes_equal(req->master_key,
+		(struct bk_bytes){c->rules->master_key, BK_KEY_SIZE}))
+		return (BK_EUA);
+	return (status);
+}
+
 /* Check the peer's permissions. Fencing stops a ledger's writer, so a fencing
  * request needs permission to add entries. */
 static enum bk_status
 check_permission(struct client *c, const struct bk_request *req,
     const struct operation *op)
 {
+	bool writes =
+	    (op->flags & FOR_WRITERS) != 0 || (req->flags & BK_REQ_FENCE) != 0;
 	enum bk_status status = BK_OK;
 
 	/* The client chooses the name in a query, so a query must do nothing else. */
 	assert(req->intent == BK_INTENT_NONE || req->op == BK_OP_BOOKIE_INFO);
 	if (req->intent != BK_INTENT_NONE)
 		return (may_intend(c, req) ? BK_OK : BK_EUA);
-	if ((op->flags & FOR_WRITERS) != 0 || (req->flags & BK_REQ_FENCE) != 0)
+	if (writes)
 		status = client_may(c, BK_MAY_ADD, req->ledger_id);
 	if (status == BK_OK && (op->flags & FOR_READERS) != 0)
 		status = client_may(c, BK_MAY_READ, req->ledger_id);
+	c->rules = NULL;
+	if (status == BK_OK && writes)
+		status = find_append_rules(c, req);
 	return (status);
 }
 

@@ -123,7 +123,20 @@ uint64_t store_generation(const struct store *s);
 void store_advance(struct store *s, uint64_t generation);
 
 /* The parameters of an add. */
+/* What a ledger's metadata demands of a peer that may only append. */
+struct append_rules {
+	struct bk_digester digester;
+	uint8_t master_key[BK_KEY_SIZE];
+	/* No entry may be older than an earlier one by more than this. */
+	int64_t lag_ms;
+	bool is_closed;
+	/* No entry of the ledger can be acknowledged without this bookie. */
+	bool gets_every_entry;
+};
+
 struct store_add {
+	/* NULL unless the peer may only append. It can then change no stored entry. */
+	const struct append_rules *rules;
 	struct bk_bytes master_key;
 	/* The entry, which starts with its ledger id and entry id. */
 	struct bk_bytes entry;
@@ -171,6 +184,11 @@ enum bk_status store_fence(struct store *s, int64_t ledger_id,
  * was fenced and then deleted. */
 enum bk_status store_write_lac(struct store *s, struct bk_bytes master_key,
     struct bk_bytes packet, uint64_t *position);
+/* Check the explicit LAC of a peer that may only append, and return BK_OK or BK_EBADREQ.
+ * If it would lower the LAC, point *packet at `corrected`, which has the current one. */
+enum bk_status store_correct_lac(struct store *s,
+    const struct append_rules *rules, int64_t ledger_id,
+    struct bk_bytes *packet, uint8_t corrected[BK_LAC_PACKET_MAX]);
 /* Like store_write_lac() for a packet of valid size, but write nothing to the
  * journal, so a restart may lose the LAC. Return BK_OK, BK_EUA, BK_EIO, or
  * BK_ENOLEDGER if the ledger's key is unknown. */

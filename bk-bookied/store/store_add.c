@@ -141,6 +141,18 @@ refuse_conflict(const struct store_add *add, const struct ledger *l,
 	return (add->recovery ? BK_EIO : BK_EFENCED);
 }
 
+/* A peer that may only append can neither replace an unreadable entry, nor supply one of a
+ * closed ledger that this bookie has missed. */
+static enum bk_status
+check_absence(const struct store_add *add, enum bk_status found)
+{
+	if (found != BK_ENOENTRY)
+		return (BK_EIO);
+	if (add->rules->is_closed)
+		return (add->recovery ? BK_EIO : BK_EFENCED);
+	return (BK_OK);
+}
+
 /* Compare a new entry with the stored entry of the same id, if there is one. If
  * the stored entry has a timestamp, copy it to in->time_ms. Return BK_OK, or
  * the error status to send. */
@@ -155,9 +167,11 @@ check_duplicate(struct store *s, const struct store_add *add,
 	struct copy copy;
 	int r;
 
-	if (in->entry_id > l->last_entry)
-		return (BK_OK);
-	status = store_find(s, l, in->entry_id, &copy);
+	status = in->entry_id > l->last_entry ?
+	    BK_ENOENTRY :
+	    store_find(s, l, in->entry_id, &copy);
+	if (add->rules != NULL && status != BK_OK)
+		return (check_absence(add, status));
 	if (status == BK_ENOENTRY || (status == BK_EDAMAGE && add->recovery))
 		return (BK_OK);
 	if (status != BK_OK)
@@ -173,6 +187,12 @@ check_duplicate(struct store *s, const struct store_add *add,
 	copy_release(&copy);
 	if (r == -1)
 		return (BK_EIO);
+	/* Such a peer must not change the stored header or timestamp either. */
+	if (add->rules != NULL) {
+		in->is_stored = verdict == DUPLICATE_SAME;
+		return (in->is_stored ? BK_OK :
+					refuse_conflict(add, l, in->entry_id));
+	}
 	if (verdict == DUPLICATE_SAME ||
 	    (verdict == DUPLICATE_REPLACES && add->recovery))
 		return (BK_OK);
@@ -305,7 +325,8 @@ overlaps_older(struct store *s, const struct store_add *add,
 	overlaps = fileset_find(s->set, l->id, h->first, h->last,
 		       store_min_log(s, l), true, &found, &damage) == -1;
 	for (size_t i = 0; !overlaps && i < found.n; i++)
-		overlaps = !add->recovery || !is_unreadable(s, &found.items[i]);
+		overlaps = !add->recovery || add->rules != NULL ||
+		    !is_unreadable(s, &found.items[i]);
 	index_entries_fini(&found);
 	return (overlaps);
 }
@@ -329,7 +350,8 @@ check_batch(struct store *s, const struct store_add *add,
 		if (in.bytes.data == NULL)
 			return (store_no_memory(s));
 		status = check_duplicate(s, add, l, &in);
-		if (in.time_ms != e->time_ms)
+		if (in.time_ms != e->time_ms ||
+		    (add->rules != NULL && in.is_stored))
 			*is_whole = false;
 	}
 	return (status);
@@ -359,7 +381,8 @@ add_batch(struct store *s, const struct store_add *add, struct ledger *l)
 	enum bk_status status = BK_OK;
 	uint64_t position;
 
-	if (!is_whole || overlaps_older(s, add, l, h))
+	if (!is_whole || (add->rules != NULL && add->rules->is_closed) ||
+	    overlaps_older(s, add, l, h))
 		status = check_batch(s, add, l, &is_whole);
 	if (status != BK_OK)
 		return (status);
@@ -374,6 +397,13 @@ add_batch(struct store *s, const struct store_add *add, struct ledger *l)
 	store_insert_batch(s, l, h, add->entry);
 	l->changed = (uint32_t)position;
 	return (BK_OK);
+}
+
+static enum bk_status
+write_add(struct store *s, const struct store_add *add, struct ledger *l)
+{
+	return (add->is_batch ? add_batch(s, add, l) :
+				add_entry(s, add, l, add->entry, add->time_ms));
 }
 
 enum bk_status
@@ -400,9 +430,9 @@ store_add(struct store *s, const struct store_add *add, uint64_t *position)
 		return (status);
 	status = check_ledger(s, add, l);
 	if (status == BK_OK)
-		status = add->is_batch ?
-		    add_batch(s, add, l) :
-		    add_entry(s, add, l, add->entry, add->time_ms);
+		status = add->rules != NULL ?
+		    store_add_in_order(s, add, l, write_add) :
+		    write_add(s, add, l);
 	*position = store_required_position(s, l);
 	if (status != BK_OK)
 		return (status);

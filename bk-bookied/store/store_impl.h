@@ -422,6 +422,12 @@ enum bk_status store_authorize_add(struct store *s, const struct store_add *add,
 /* Raise the ledger's LAC, and wake its long polls if the LAC changed. */
 void store_raise_lac(struct store *s, struct ledger *l, int64_t lac);
 
+/* Check an add that has rules, and call `write` if it passes. A batch must be open. */
+typedef enum bk_status store_add_fn(struct store *s,
+    const struct store_add *add, struct ledger *l);
+enum bk_status store_add_in_order(struct store *s, const struct store_add *add,
+    struct ledger *l, store_add_fn *write);
+
 /* Functions in store_add.c. */
 
 /* Copy an entry into the active memtable. First reserve space with

@@ -354,7 +354,8 @@ ledgers_extra_trim(struct ledgers *t, struct ledger *l)
 	struct ledger_extra *extra = ledgers_extra(t, l);
 
 	if (extra != NULL && extra->min_log == 0 && extra->packet_len == 0 &&
-	    extra->fenced_until == 0 && l->lac_gap != LAC_IN_EXTRA)
+	    extra->order.max_ms == 0 && extra->fenced_until == 0 &&
+	    l->lac_gap != LAC_IN_EXTRA)
 		extra_free(t, l, extra);
 }
 

@@ -44,6 +44,13 @@ struct ledger {
 	uint32_t extra : 1; /* The ledger has a struct ledger_extra. */
 };
 
+/* What a peer that may only append has added. It is all zeros after a restart. */
+struct ledger_order {
+	int64_t max_ms; /* The highest time of an entry. */
+	/* The first entry id that was skipped, and the highest time before it. */
+	int64_t gap, gap_ms;
+};
+
 /* State that few ledgers need, kept in a separate hash table. */
 struct ledger_extra {
 	UT_hash_handle hh;
@@ -52,6 +59,7 @@ struct ledger_extra {
 	int64_t lac;
 	/* For a deleted ledger, the Unix time until which it stays fenced. */
 	int64_t fenced_until;
+	struct ledger_order order;
 	/* Ignore this ledger's extents in entry logs numbered below this. They
 	 * were written before the ledger was deleted. */
 	uint32_t min_log;

@@ -1,0 +1,185 @@
+/*
+ * store_append_only.c - keeps a peer that may only append from hiding earlier entries.
+ *
+ * Readers take the end of an open ledger from its last entry or its explicit LAC, and
+ * search it by time on the assumption that its order holds. A new entry or LAC could
+ * therefore hide entries without changing them.
+ */
+#include "bk-bookied/store/store_impl.h"
+
+#include "env/log_ratelimit.h"
+
+#include <inttypes.h>
+#include <sys/param.h>
+
+/* Readers ignore a last entry or a LAC with a higher id, and thus the ledger's end. */
+#define ENTRY_ID_LIMIT (INT64_C(1) << 62)
+
+/* Return the time of the ledger's last entry, or BK_TIME_UNKNOWN. This may read the disk. */
+static int64_t
+last_time(struct store *s, const struct ledger *l)
+{
+	int64_t time_ms = BK_TIME_UNKNOWN;
+	struct bk_buf entry = {0};
+	struct copy copy;
+
+	if (l->last_entry < 0 ||
+	    store_find(s, l, l->last_entry, &copy) != BK_OK)
+		return (time_ms);
+	(void)copy_rebuild(s, &copy, &entry, &time_ms);
+	bk_buf_fini(&entry);
+	copy_release(&copy);
+	return (time_ms);
+}
+
+/* A check of the entries of one add. */
+struct order {
+	const struct append_rules *rules;
+	int64_t last_entry;
+	struct ledger_order seen;
+	int64_t lac; /* The LAC in the new last entry, or INT64_MAX. */
+};
+
+static enum bk_status
+check_order(struct order *o, const struct bk_batch_entry *e)
+{
+	bool is_last = e->header.entry_id > o->last_entry;
+	int64_t floor_ms = is_last ? o->seen.max_ms : 0;
+
+	if (e->header.lac >= e->header.entry_id ||
+	    e->header.entry_id >= ENTRY_ID_LIMIT || e->time_ms < 0)
+		return (BK_EBADREQ);
+	if (!is_last && e->header.entry_id >= o->seen.gap)
+		floor_ms = o->seen.gap_ms;
+	if (floor_ms > 0 && e->time_ms < MAX(floor_ms - o->rules->lag_ms, 1))
+		return (BK_EBADREQ);
+	if (!is_last)
+		return (BK_OK);
+	/* An earlier add may have been refused. The writer then repeats both. */
+	if (e->header.entry_id - 1 > o->last_entry && o->last_entry >= 0) {
+		if (o->rules->gets_every_entry)
+			return (BK_ETOOMANY);
+		if (o->seen.gap == 0) {
+			o->seen.gap = o->last_entry + 1;
+			o->seen.gap_ms = o->seen.max_ms;
+		}
+	}
+	o->last_entry = e->header.entry_id;
+	o->seen.max_ms = MAX(o->seen.max_ms, e->time_ms);
+	o->lac = e->header.lac;
+	return (BK_OK);
+}
+
+static enum bk_status
+check_entries(struct store *s, const struct store_add *add, struct order *o)
+{
+	const struct bk_digester *digester = &o->rules->digester;
+	struct bk_batch_entry e = {.time_ms = add->time_ms};
+	struct bk_batch_reader batch = s->added;
+	const struct bk_batch_entry *next;
+	enum bk_status status = BK_OK;
+
+	if (!add->is_batch) {
+		if (bk_entry_verify(digester, add->entry,
+			(int64_t)bk_be64_get(add->entry.data), -1, &e.header,
+			&e.payload) != BK_OK)
+			return (BK_EBADREQ);
+		return (check_order(o, &e));
+	}
+	while (status == BK_OK && (next = bk_batch_next(&batch)) != NULL) {
+		e = *next;
+		if (e.digest != (int)digester->type &&
+		    bk_batch_entry_verify(digester, &e, &s->added_entry) !=
+			BK_OK)
+			return (BK_EBADREQ);
+		status = check_order(o, &e);
+	}
+	return (status);
+}
+
+static enum bk_status
+report(enum bk_status status, int64_t ledger_id, const char *what)
+{
+	static struct bk_log_ratelimit ratelimit;
+
+	if (status == BK_EBADREQ)
+		bk_log_ratelimited(&ratelimit, bk_clock_now(), BK_LOG_WARNING,
+		    "ledger %" PRId64
+		    ": refused an invalid %s from a peer that "
+		    "may only append",
+		    ledger_id, what);
+	return (status);
+}
+
+static size_t
+encode_lac(struct store *s, const struct append_rules *rules,
+    const struct ledger *l, uint8_t packet[BK_LAC_PACKET_MAX])
+{
+	return (bk_lac_encode(&rules->digester, l->id,
+	    ledgers_lac(s->ledgers, l), packet));
+}
+
+/* An honest entry can carry an older LAC too, so store the newer one beside it. */
+static enum bk_status
+preserve_lac(struct store *s, const struct store_add *add,
+    const struct ledger *l, const struct ledger_extra *extra, int64_t new_lac)
+{
+	int64_t lac = ledgers_lac(s->ledgers, l);
+	uint8_t packet[BK_LAC_PACKET_MAX];
+	struct bk_bytes bytes = {packet, 0};
+	uint64_t position;
+
+	if (new_lac >= lac ||
+	    (extra->packet_len > 0 &&
+		(int64_t)bk_be64_get(extra->packet + 8) >= lac))
+		return (BK_OK);
+	bytes.len = encode_lac(s, add->rules, l, packet);
+	if (store_write_lac(s, add->master_key, bytes, &position) == BK_OK)
+		return (BK_OK);
+	return (store_note_lac(s, add->master_key, bytes));
+}
+
+enum bk_status
+store_add_in_order(struct store *s, const struct store_add *add,
+    struct ledger *l, store_add_fn *write)
+{
+	struct ledger_extra *extra = ledgers_extra_create(s->ledgers, l);
+	struct append_rules rules = *add->rules;
+	struct order o = {&rules, l->last_entry, {0}, INT64_MAX};
+	enum bk_status status;
+
+	if (extra == NULL)
+		return (store_no_memory(s));
+	rules.gets_every_entry &= !store_in_limbo(s, l->id, l);
+	o.seen = extra->order;
+	if (o.seen.max_ms == 0)
+		o.seen.max_ms = last_time(s, l);
+	if ((status = report(check_entries(s, add, &o), l->id, "entry")) ==
+		BK_OK &&
+	    (status = preserve_lac(s, add, l, extra, o.lac)) == BK_OK &&
+	    (status = write(s, add, l)) == BK_OK &&
+	    (extra = ledgers_extra_create(s->ledgers, l)) != NULL)
+		extra->order = o.seen;
+	return (status);
+}
+
+enum bk_status
+store_correct_lac(struct store *s, const struct append_rules *rules,
+    int64_t ledger_id, struct bk_bytes *packet,
+    uint8_t corrected[BK_LAC_PACKET_MAX])
+{
+	const struct ledger *l = ledgers_find(s->ledgers, ledger_id);
+	int64_t lac;
+
+	if (bk_lac_verify(&rules->digester, *packet, ledger_id, &lac) !=
+		BK_OK ||
+	    lac >= ENTRY_ID_LIMIT)
+		return (report(BK_EBADREQ, ledger_id, "digest or LAC"));
+	if (rules->gets_every_entry && !store_in_limbo(s, ledger_id, l) &&
+	    lac > (l != NULL ? l->last_entry : -1))
+		return (report(BK_EBADREQ, ledger_id, "LAC"));
+	if (l != NULL && lac < ledgers_lac(s->ledgers, l))
+		*packet = (struct bk_bytes){corrected,
+		    encode_lac(s, rules, l, corrected)};
+	return (BK_OK);
+}
