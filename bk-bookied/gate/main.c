@@ -219,7 +219,7 @@ serve(struct daemon *d)
 	d->web = bk_web_new(loop, &d->web_sockets, &pages, gate);
 	if ((d->web == NULL && errno != 0) ||
 	    (d->tick = bk_timer_new(loop, on_tick, d)) == NULL ||
-	    (gate->rules = rules_new(gate->runtime, NULL)) == NULL ||
+	    (gate->rules = rules_new(gate->runtime)) == NULL ||
 	    gate_clients_init(gate, trust) == -1 ||
 	    bk_conn_set_listen(&gate->conns, &d->sockets) == -1)
 		return (fail(EX_OSERR, strerror(errno)));

@@ -32,7 +32,7 @@ struct presence {
 	void *arg;
 	bool is_lasting; /* True unless the run ends with its input. */
 
-	char id[RECORD_ID_SIZE], process[BK_LOCK_OWNER_SIZE];
+	char id[BK_SHIPPER_ID_SIZE], process[BK_LOCK_OWNER_SIZE];
 	char path[BK_PATH_MAX + 1], running[BK_PATH_MAX + 1];
 	char *logs;
 	struct bk_buf name, error;
@@ -91,7 +91,8 @@ identify(struct presence *p)
 		.host = host_name(),
 		.logs = p->logs,
 		.process = p->process};
-	record_text_id(o->has_many_logs ? p->record.name : p->logs, p->id);
+	bk_shipper_record_id(o->has_many_logs ? p->record.name : p->logs,
+	    p->id);
 	bk_tree_path(&p->s->tree, p->path, BK_SHIPPER_RECORD, p->id);
 	bk_tree_path(&p->s->tree, p->running, BK_SHIPPER_RUNNING, p->id);
 	return (true);

@@ -1,10 +1,8 @@
-/* record_text.c - escapes and hashes the text in a shipper's record. */
+/* record_text.c - escapes the text in a shipper's record. */
 #include "bk-add/writer/record/record_text.h"
 
 #include "base/text/printable.h"
 #include "format/format.h"
-
-#include <sodium.h>
 
 int
 record_text_put(struct bk_buf *out, const char *text)
@@ -19,14 +17,4 @@ record_text_put(struct bk_buf *out, const char *text)
 		    bk_buf_printf(out, "\\x%02x", *p) :
 		    bk_buf_put(out, p, 1);
 	return (failed | bk_buf_put(out, "", 1));
-}
-
-void
-record_text_id(const char *key, char id[RECORD_ID_SIZE])
-{
-	uint8_t hash[crypto_generichash_BYTES_MIN];
-
-	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)key,
-	    strlen(key), NULL, 0);
-	(void)sodium_bin2hex(id, RECORD_ID_SIZE, hash, RECORD_ID_SIZE / 2);
 }

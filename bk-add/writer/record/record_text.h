@@ -1,15 +1,11 @@
-/* record_text.h - turns users' text into the fields and the id of a shipper's record. */
+/* record_text.h - turns users' text into the fields of a shipper's record. */
 #ifndef ADD_RECORD_TEXT_H
 #define ADD_RECORD_TEXT_H
 
 #include "base/buf.h"
 
-#define RECORD_ID_SIZE 17
-
 /* Append `text` and a NUL, and escape the bytes that a terminal or Prometheus would not
  * accept. Return 0, or -1 when out of memory. */
 int record_text_put(struct bk_buf *out, const char *text);
-/* Derive the name of the record's node from `key`. */
-void record_text_id(const char *key, char id[RECORD_ID_SIZE]);
 
 #endif

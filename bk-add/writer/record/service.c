@@ -29,7 +29,7 @@ static struct {
 	bool is_watched;
 	/* "HOST:UNIT". It ignores --host, which a failed start may not have parsed. */
 	char name[HOST_NAME_MAX + NAME_MAX + 2], host[HOST_NAME_MAX + 1];
-	char id[RECORD_ID_SIZE];
+	char id[BK_SHIPPER_ID_SIZE];
 	char error[1024]; /* The first error that was logged. */
 } self;
 
@@ -92,7 +92,7 @@ identify(const char *last_argument)
 		find_unit(unit);
 	(void)strlcpy(self.host, host_name(), sizeof(self.host));
 	(void)snprintf(self.name, sizeof(self.name), "%s:%s", self.host, unit);
-	record_text_id(self.name, self.id);
+	bk_shipper_record_id(self.name, self.id);
 	return (true);
 }
 

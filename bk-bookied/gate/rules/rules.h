@@ -17,10 +17,9 @@
 struct rules;      /* The state that all connections share. */
 struct rules_peer; /* The state of one connection. */
 
-/* `runtime` gives access to the store and the bookies. *max_logs is the number of
- * logs that one key may have; a reload may change it. Returns NULL when out of
+/* `runtime` gives access to the store and the bookies. Returns NULL when out of
  * memory. */
-struct rules *rules_new(struct bk_runtime *runtime, const int64_t *max_logs);
+struct rules *rules_new(struct bk_runtime *runtime);
 void rules_free(struct rules *rules);
 
 /* `conn` is authenticated, and stays connected until rules_peer_free(). Its rights

@@ -18,6 +18,8 @@
 /* This key marks a ledger whose timestamps come from its entries' text, and so can
  * precede its creation. The value is the time at which its writer closed it, or 0. */
 #define BK_LINE_TIMES_KEY "bk.line-times"
+/* The summaries of earlier ledgers; see client/name/earlier.h and bk-wire(7). */
+#define BK_EARLIER_KEY "bk.earlier"
 /* This lag allows any order, and can be multiplied without an overflow. */
 #define BK_LAG_MAX (INT64_C(1) << 50)
 

@@ -12,11 +12,10 @@
 #ifndef BK_EARLIER_H
 #define BK_EARLIER_H
 
+#include "client/ledger/ledger_times.h"
 #include "client/name/named_log.h"
 #include "meta/ledger/all_ledgers.h"
 
-/* bk-wire(7) specifies the value. */
-#define BK_EARLIER_KEY "bk.earlier"
 #define BK_GROUPS_MAX 20
 /* Below this number, reading all ledgers at once is faster than using their groups. */
 #define BK_GROUPS_WORTHWHILE 8

@@ -4,6 +4,7 @@
 #include "meta/chain/waiter.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 
 #define FORMAT "bkshipper 1"
 
@@ -59,4 +60,15 @@ bk_shipper_record_remove(const struct bk_tree *tree, const char *id)
 	bk_tree_path(tree, path, BK_SHIPPER_RECORD, id);
 	status = bk_tree_delete(tree, path, BK_ANY_VERSION);
 	return (status == BK_ENOTEMPTY ? BK_OK : status);
+}
+
+void
+bk_shipper_record_id(const char *key, char id[BK_SHIPPER_ID_SIZE])
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+
+	(void)crypto_generichash(hash, sizeof(hash), (const uint8_t *)key,
+	    strlen(key), NULL, 0);
+	(void)sodium_bin2hex(id, BK_SHIPPER_ID_SIZE, hash,
+	    BK_SHIPPER_ID_SIZE / 2);
 }

@@ -45,6 +45,9 @@ int bk_shipper_record_encode(const struct bk_shipper_record *r,
  * `data`. */
 bool bk_shipper_record_decode(struct bk_bytes data,
     struct bk_shipper_record *r);
+#define BK_SHIPPER_ID_SIZE 17
+/* Derive the name of a record's node from `key`. */
+void bk_shipper_record_id(const char *key, char id[BK_SHIPPER_ID_SIZE]);
 /* Delete both nodes, blocking. A shipper that still runs creates them again. */
 enum bk_status bk_shipper_record_remove(const struct bk_tree *tree,
     const char *id);

@@ -163,7 +163,7 @@ is_close_requested(const struct bk_ledger_meta *m)
 }
 
 /* Return whether `b` has the same custom metadata as `a`, except that it may
- * have gained BK_CLOSE_KEY. */
+ * have gained BK_CLOSE_KEY. A gate may have corrected BK_EARLIER_KEY. */
 static bool
 same_custom(const struct bk_ledger_meta *a, const struct bk_ledger_meta *b)
 {
@@ -177,6 +177,8 @@ same_custom(const struct bk_ledger_meta *a, const struct bk_ledger_meta *b)
 		const struct bk_custom *theirs;
 
 		theirs = bk_ledger_meta_custom(b, mine->key);
+		if (theirs != NULL && strcmp(mine->key, BK_EARLIER_KEY) == 0)
+			continue;
 		if (theirs == NULL || theirs->len != mine->len ||
 		    (mine->len > 0 &&
 			memcmp(theirs->value, mine->value, mine->len) != 0))

@@ -80,6 +80,9 @@ skip_used_id(struct creation *cr)
 
 	if (cr->p->ledger_id != -1 || ++cr->duplicates == ATTEMPTS_MAX)
 		return (BK_EEXIST);
+	/* Such a key cannot move the counter, but the bookies will. */
+	if (cr->c->tree->meta->append_only)
+		return (bk_node_pause(cr->c->tree->meta, RETRY_DELAY));
 	return (bk_id_counter_advance(cr->c->tree, cr->id, &counter));
 }
 

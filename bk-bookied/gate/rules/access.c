@@ -1,0 +1,210 @@
+/*
+ * access.c - finds the log to which a node belongs, and checks the peer's rights for it.
+ *
+ * A chain does not record its name. A client looks the name up first, so the gate
+ * learns it from that response. After a reconnection, it searches the names that the peer
+ * may see. A refusal names only a log that the peer has named or may see.
+ */
+#include "bk-bookied/gate/rules/rules_impl.h"
+
+#include "client/name/named_log.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define HASH_NONFATAL_OOM 1
+#include <uthash.h>
+
+struct known_log {
+	UT_hash_handle hh;
+	int64_t chain_id;
+	char name[];
+};
+
+enum bk_status
+rules_refuse(struct check *k, const char *what)
+{
+	(void)snprintf(k->why, RULES_WHY,
+	    "this key may not %s; that needs the right 'admin'", what);
+	return (BK_EACCESS);
+}
+
+bool
+rules_may(struct rules_peer *peer, enum bk_right right, const char *log)
+{
+	return (
+	    bk_server_conn_has_right(peer->conn, right, bk_text_bytes(log)));
+}
+
+bool
+rules_may_see(struct rules_peer *peer, const char *log)
+{
+	return (rules_may(peer, BK_MAY_READ, log) ||
+	    rules_may(peer, BK_MAY_ADD, log));
+}
+
+enum bk_status
+rules_need_log(struct check *k, enum bk_right right, const char *log)
+{
+	if (right == BK_MAY_READ ? rules_may_see(k->peer, log) :
+				   rules_may(k->peer, right, log))
+		return (BK_OK);
+	if (right == BK_MAY_READ)
+		(void)snprintf(k->why, RULES_WHY,
+		    "%s: this key lacks the right 'read=%s', or 'add=%s' for writing",
+		    log, log, log);
+	else
+		(void)snprintf(k->why, RULES_WHY,
+		    "%s: this key lacks the right 'add=%s'", log, log);
+	return (BK_EACCESS);
+}
+
+static enum bk_status
+need_found_log(struct check *k, enum bk_right right, const char *log)
+{
+	if (log == NULL || !rules_may_see(k->peer, log))
+		return (rules_refuse(k, "access data outside its logs"));
+	return (rules_need_log(k, right, log));
+}
+
+const char *
+rules_known_log(struct rules_peer *peer, int64_t chain_id)
+{
+	struct known_log *log;
+
+	HASH_FIND(hh, peer->logs, &chain_id, sizeof(chain_id), log);
+	return (log != NULL ? log->name : NULL);
+}
+
+void
+rules_learn_log(struct rules_peer *peer, int64_t chain_id, const char *name)
+{
+	size_t size = strlen(name) + 1;
+	struct known_log *log;
+
+	if (chain_id < 0 || rules_known_log(peer, chain_id) != NULL ||
+	    (log = malloc(sizeof(*log) + size)) == NULL)
+		return;
+	log->chain_id = chain_id;
+	memcpy(log->name, name, size);
+	HASH_ADD(hh, peer->logs, chain_id, sizeof(chain_id), log);
+	if (log->hh.tbl == NULL)
+		free(log);
+}
+
+void
+rules_forget_logs(struct rules_peer *peer)
+{
+	struct known_log *log = peer->logs, *next;
+
+	HASH_CLEAR(hh, peer->logs);
+	for (; log != NULL; log = next) {
+		next = log->hh.next;
+		free(log);
+	}
+}
+
+static enum bk_status
+learn_visible_logs(struct check *k)
+{
+	struct bk_node names;
+	enum bk_status status = bk_named_logs_list(k->client, &names);
+	int64_t id;
+
+	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++) {
+		if (!rules_may_see(k->peer, names.children[i]))
+			continue;
+		status = bk_named_log_lookup(k->tree, names.children[i], &id);
+		if (status == BK_OK)
+			rules_learn_log(k->peer, id, names.children[i]);
+		else if (status == BK_ENONODE || status == BK_EBADMETA)
+			status = BK_OK;
+	}
+	bk_node_fini(&names);
+	return (status);
+}
+
+enum bk_status
+rules_need_chain(struct check *k, enum bk_right right, int64_t chain_id)
+{
+	struct bk_chain_snapshot at;
+	enum bk_status status;
+
+	if (rules_known_log(k->peer, chain_id) == NULL &&
+	    (status = learn_visible_logs(k)) != BK_OK)
+		return (status);
+	if (rules_known_log(k->peer, chain_id) == NULL) {
+		status = bk_chain_read(k->tree, chain_id, BK_NO_WATCH, &at);
+		if (status != BK_OK)
+			return (status);
+		if (at.chain.state == BK_CHAIN_DELETED)
+			return (BK_ENONODE);
+	}
+	return (need_found_log(k, right, rules_known_log(k->peer, chain_id)));
+}
+
+enum bk_status
+rules_need_ledger(struct check *k, enum bk_right right, int64_t ledger_id,
+    struct bk_ledger_meta *m, struct bk_node_stat *stat)
+{
+	char path[BK_PATH_MAX + 1], log[BK_NAME_MAX + 1] = "";
+	enum bk_status status;
+	struct bk_bytes name;
+	struct bk_node node;
+
+	bk_ledger_meta_init(m);
+	(void)bk_ledger_path(k->tree, ledger_id, path);
+	if ((status = rules_fetch(k, path, &node)) == BK_OK)
+		status = bk_ledger_meta_decode(node.data, m, NULL);
+	*stat = node.stat;
+	bk_node_fini(&node);
+	if (status != BK_OK)
+		return (status);
+	/* An index has the name of its log, but only the servers write it. */
+	name = bk_ledger_log_name(m);
+	if (name.len == 0 || (right == BK_MAY_ADD && !bk_ledger_has_chain(m)))
+		return (need_found_log(k, right, NULL));
+	memcpy(log, name.data, name.len);
+	return (need_found_log(k, right, log));
+}
+
+enum bk_status
+rules_fetch(struct check *k, const char *path, struct bk_node *node)
+{
+	enum bk_status status =
+	    bk_node_get(k->tree->meta, path, BK_NO_WATCH, node);
+
+	if (k->nops > 0 && (status == BK_OK || status == BK_ENONODE) &&
+	    bk_meta_call_require(k->call, path,
+		status == BK_OK ? &node->stat : NULL) != BK_OK) {
+		bk_node_fini(node);
+		return (BK_ENOMEM);
+	}
+	return (status);
+}
+
+/* The pages change only together with the record, so its version covers them. */
+enum bk_status
+rules_fetch_chain(struct check *k, int64_t chain_id,
+    struct bk_chain_snapshot *at)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+	struct bk_node node;
+
+	(void)bk_chain_path(k->tree, chain_id, path);
+	status = rules_fetch(k, path, &node);
+	bk_node_fini(&node);
+	return (
+	    status == BK_OK ? bk_chain_open(k->tree, chain_id, at) : status);
+}
+
+enum bk_status
+rules_pin(struct bk_meta_op *op, int32_t version)
+{
+	if (op->version != BK_ANY_VERSION && op->version != version)
+		return (BK_EVERSION);
+	op->version = version;
+	return (BK_OK);
+}

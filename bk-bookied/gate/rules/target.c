@@ -1,0 +1,139 @@
+/*
+ * target.c - finds out what a path stands for.
+ *
+ * A path with an id counts only if it is spelled as the programs spell it, so that each
+ * ledger and chain has one path.
+ */
+#include "bk-bookied/gate/rules/rules_impl.h"
+
+#include "meta/ledger/mark_node.h"
+
+#include <ctype.h>
+#include <fnmatch.h>
+#include <string.h>
+
+#define NUMBER "+([0-9])"
+#define CHAIN "-bk/chains/@(0|[1-9]*([0-9]))"
+
+/* The patterns apply to the part of a path after the root. */
+static const struct {
+	const char *pattern;
+	enum target_kind kind;
+} patterns[] = {
+    {"-bk/names/*", TARGET_NAME},
+    {CHAIN, TARGET_CHAIN},
+    {CHAIN "/p" NUMBER, TARGET_PAGE},
+    {CHAIN "/holder", TARGET_LOCK},
+    {"-bk/names", TARGET_NAMES},
+    {"-bk/indexes/" NUMBER, TARGET_INDEXES},
+    {"-bk/waiting/" NUMBER "-+([0-9a-f])", TARGET_WAITER},
+    {"-bk/shippers/+([0-9a-f])", TARGET_SHIPPER},
+    {"-bk/shippers/+([0-9a-f])/running", TARGET_RUNNING},
+    {"", TARGET_PUBLIC},
+    {"/@(LAYOUT|INSTANCEID|available|cookies|idgen-long)", TARGET_PUBLIC},
+    {"/@(available|cookies)/*", TARGET_PUBLIC},
+    {"/available/readonly/*", TARGET_PUBLIC},
+    {"-bk/@(allows-lag|dedicated|loading|region|restored|restoring)",
+	TARGET_PUBLIC},
+    {"-bk/@(forced|hubs|on-demand|orders|renamed|restricted)", TARGET_PUBLIC},
+    {"-bk/@(forced|hubs|on-demand|orders|renamed|running)/*", TARGET_PUBLIC},
+    {"-bk/orders/*/@(read-only|retire)", TARGET_PUBLIC},
+    {"-bk", TARGET_DIRECTORY},
+    {"-bk/@(chains|shippers|waiting)", TARGET_DIRECTORY},
+    {"/@(idgen|underreplication)", TARGET_DIRECTORY},
+};
+
+static bool
+consists_of(const char *text, const char *characters)
+{
+	return (text[strspn(text, characters)] == '\0');
+}
+
+static bool
+has_prefix(const char *text, const char *prefix)
+{
+	return (strncmp(text, prefix, strlen(prefix)) == 0);
+}
+
+/* Return the number that the digits of `text` form, up to the first of the
+ * characters `ends` that follows a digit. Return -1 if there is none. */
+static int64_t
+join_digits(const char *text, const char *ends)
+{
+	char digits[BK_PATH_MAX + 1];
+	size_t n = 0;
+
+	for (; *text != '\0' && (n == 0 || strchr(ends, *text) == NULL); text++)
+		if (isdigit((unsigned char)*text))
+			digits[n++] = *text;
+	digits[n] = '\0';
+	return (bk_digits_value(digits));
+}
+
+static struct target
+find_id_node(const struct bk_tree *tree, const char *path, const char *rest)
+{
+	int64_t range =
+	    has_prefix(rest, "/idgen-long/") ? join_digits(rest, "/") : 0;
+	struct target t = {TARGET_UNLISTED, range, NULL};
+	char expected[BK_PATH_MAX + 1];
+
+	bk_idgen_path(tree, range, "", expected);
+	if (range < 0 || range > INT32_MAX || !has_prefix(path, expected))
+		return (t);
+	rest = path + strlen(expected);
+	if (*rest == '\0' && range > 0)
+		t.kind = TARGET_ID_RANGE;
+	else if (has_prefix(rest, "/ID-") && strchr(rest + 1, '/') == NULL)
+		t.kind =
+		    strcmp(rest, "/ID-") == 0 ? TARGET_ID_PREFIX : TARGET_ID;
+	return (t);
+}
+
+static struct target
+find_ledger_node(const struct bk_tree *tree, const char *path, const char *rest)
+{
+	static const char marks[] = "/underreplication/ledgers";
+	bool is_mark = has_prefix(rest, marks);
+	int64_t id = join_digits(is_mark ? strrchr(rest, '/') : rest, "");
+	char expected[BK_PATH_MAX + 1] = "";
+
+	if (is_mark ? consists_of(rest + strlen(marks), "/0123456789abcdef") :
+		      *rest == '/' && consists_of(rest, "/0123456789"))
+		return ((struct target){TARGET_DIRECTORY, -1, NULL});
+	if (id >= 0 && is_mark)
+		bk_mark_path(tree, id, BK_MARK_LEVELS + 1, expected);
+	else
+		(void)bk_ledger_path(tree, id, expected);
+	if (strcmp(path, expected) != 0)
+		return (find_id_node(tree, path, rest));
+	return (
+	    (struct target){is_mark ? TARGET_MARK : TARGET_LEDGER, id, NULL});
+}
+
+struct target
+rules_target(const struct bk_tree *tree, const char *path)
+{
+	struct target t = {TARGET_UNLISTED, -1, NULL};
+	const char *rest;
+
+	if (!has_prefix(path, tree->root)) {
+		/* This node assigns bookies to racks. */
+		if (strcmp(path, "/bookies") == 0)
+			t.kind = TARGET_PUBLIC;
+		return (t);
+	}
+	rest = path + strlen(tree->root);
+	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++) {
+		if (fnmatch(patterns[i].pattern, rest,
+			FNM_PATHNAME | FNM_EXTMATCH) != 0)
+			continue;
+		t.kind = patterns[i].kind;
+		t.id = join_digits(rest, "/-");
+		if (has_prefix(rest, "-bk/") &&
+		    (t.name = strchr(rest + strlen("-bk/"), '/')) != NULL)
+			t.name++;
+		return (t);
+	}
+	return (find_ledger_node(tree, path, rest));
+}
