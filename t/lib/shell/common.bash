@@ -466,3 +466,6 @@ ask_zookeeper() {
 	exec {zk}>&-
 	printf '%s\n' "$answer"
 }
+
+# shellcheck source=/dev/null
+[ -z "${BK_TEST_ADMITTED:-}" ] || . "$top/t/lib/shell/admitted.bash"
