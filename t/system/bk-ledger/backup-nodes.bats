@@ -47,6 +47,8 @@ kinds_in_cluster() {
 	bk-ledger delete -y --force "$(bk-ledger list -o '%l\n' app | sed -n 2p)"
 	bk-ledger cluster set lost-delay=17m
 	bk-ledger replicate --off=1h
+	printf 'bk-admitted 1\nkey web7 %s own\n' "$(bk-bookied --keygen key)" >admitted
+	printf 'admitted\t-\t%s\n' "$(base64 -w 0 admitted)" | bk-ledger load
 	bk-ledger check
 	bk-ledger backup saved
 	tree-check "$BK_CLUSTER" get -bk/replication-off >end
