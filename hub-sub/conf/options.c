@@ -562,14 +562,14 @@ static void
 parse_printer(struct options *o)
 {
 	const struct bk_framing_opts *f = &given.print.framing;
+	const bool has_output_option = f->null || f->delim != NULL ||
+	    f->framed || given.print.json || given.print.format != NULL;
 	const char *tokens = TOKENS;
 
 	if (o->task == TASK_LIST)
 		tokens = o->subscriber != NULL ? JOB_TOKENS : TOPIC_TOKENS;
-	/* By default, a command gets the message body without a terminator. */
-	if (given.raw ||
-	    (o->command != NULL && !f->null && f->delim == NULL && !f->framed &&
-		!given.print.json && given.print.format == NULL))
+	o->ends_lines = o->command != NULL && !given.raw && !has_output_option;
+	if (given.raw || o->ends_lines)
 		given.print.framing.raw = "";
 	bk_printer_configure(&given.print, tokens, &o->printer);
 }

@@ -87,6 +87,8 @@ struct options {
 	int64_t wait_for; /* limit of --wait in ns, or BK_FOREVER */
 
 	char *const *command; /* argv of the command to run, or NULL */
+	/* A message that is one line of text gets a newline on the command's input. */
+	bool ends_lines;
 	int64_t jobs;
 	bool once, in_order;
 	int64_t timeout;      /* limit of --timeout in ns, or 0 */

@@ -219,6 +219,7 @@ job_command_ended(struct command *c, const char *delay)
 	int signo;
 
 	try_set_result(j, command_exit_status(c), delay);
+	try_log(j);
 	signo = j->base.tries.status - 128;
 	if (signo == SIGTERM || signo == SIGINT || signo == SIGHUP)
 		j->signal_timer =
@@ -242,6 +243,7 @@ job_reader_responded(struct topic *t, uint64_t id, int status,
 	    bk_tries_begin(&j->base.tries, &j->all->machine.rule))
 		try_report_start(j, true);
 	try_set_result(j, status, delay);
+	try_log(j);
 	end_try(j);
 	return (true);
 }

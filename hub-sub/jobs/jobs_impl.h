@@ -21,6 +21,7 @@ struct job {
 	uint32_t attachment;           /* see assignment_check() */
 	struct bk_timer *signal_timer; /* delays the end of a try, or is NULL */
 	int64_t offset; /* where the last try begins in the output */
+	int64_t started; /* when that try began, in monotonic ns */
 	size_t size;    /* bytes allocated for this job */
 	uint8_t content[];
 };
@@ -73,6 +74,8 @@ int try_start(struct job *j);
 void try_report_start(const struct job *j, bool may_return);
 /* Record how a try has ended. `delay` is the time that it chose for its retry, or NULL. */
 void try_set_result(struct job *j, int status, const char *delay);
+/* With --verbose, log that result. */
+void try_log(const struct job *j);
 /* Describe the result of a job's last try. */
 void try_describe(const struct bk_job_base *job, char *text, size_t size);
 

@@ -2,6 +2,7 @@
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log/log.h"
+#include "client/worker/job_key.h"
 #include "config/opt/opt.h"
 #include "hub-sub/print/output.h"
 #include "hub-sub/print/print.h"
@@ -21,6 +22,7 @@ try_start(struct job *j)
 	struct bk_buf text = {0};
 	int error = ENOMEM;
 
+	j->started = bk_clock_now();
 	if (j->all->reader != NULL) {
 		j->offset = output_offset(j->all->reader);
 		(void)j->all->reader->ops->take(j->all->reader, j->topic, &d);
@@ -87,4 +89,23 @@ try_describe(const struct bk_job_base *job, char *text, size_t size)
 		(void)snprintf(text, size, "%s by the reader",
 		    j->base.tries.status == EX_DATAERR ? "rejected" :
 							 "handed back");
+}
+
+void
+try_log(const struct job *j)
+{
+	char outcome[BK_DEAD_REASON_MAX + 1] = "done";
+	struct bk_buf key = {0};
+
+	if (!bk_log_shows(BK_LOG_INFO))
+		return;
+	if (j->base.tries.status != 0)
+		try_describe(&j->base, outcome, sizeof(outcome));
+	if (bk_job_key(topic_name(j->topic), &j->base.message, &key) == 0)
+		bk_log(BK_LOG_INFO, "job %.*s: try %u ended after %.3f s: %s",
+		    (int)bk_buf_len(&key), (const char *)bk_buf_head(&key),
+		    j->delivery,
+		    (double)(bk_clock_now() - j->started) / (double)BK_SECOND,
+		    outcome);
+	bk_buf_fini(&key);
 }

@@ -141,14 +141,32 @@ print_fields(const struct options *o, const struct topic *t,
 	return (p.lacks_key ? -1 : r);
 }
 
+/* Return true if `text` is UTF-8, and has no control character but tab, CR and ESC. */
+static bool
+is_line(struct bk_bytes text)
+{
+	for (size_t i = 0, n; i < text.len; i += n) {
+		const uint8_t *p = text.data + i;
+
+		n = *p < 0x80 ? 1 : bk_utf8_length(p, text.len - i);
+		if (n == 0 || *p == 0x7f || (*p == 0xc2 && p[1] < 0xa0) ||
+		    (*p < ' ' && *p != '\t' && *p != '\r' && *p != '\033'))
+			return (false);
+	}
+	return (true);
+}
+
 int
 print_message(const struct options *o, const struct topic *t,
     const struct bk_hub_response *delivery, struct bk_buf *out)
 {
+	const struct bk_bytes body = delivery->message.body;
+
 	if (o->printer.json || o->printer.format != NULL)
 		return (print_fields(o, t, delivery, out));
-	return (bk_frame_put(&o->printer.framing, delivery->message.body, true,
-	    out));
+	if (bk_frame_put(&o->printer.framing, body, true, out) == -1)
+		return (-1);
+	return (o->ends_lines && is_line(body) ? bk_buf_put(out, "\n", 1) : 0);
 }
 
 /* The lines of --lag for a terminal, which are aligned once all are known. */
