@@ -207,7 +207,7 @@ end_try(void *job)
 		j->delivery++;
 		bk_job_fail(&j->base, bk_clock_now());
 		if (has_excess_output(all, before))
-			output_take_back(all->reader, on_taken_back);
+			output_take_back(all->reader, true, on_taken_back);
 	}
 	bk_jobs_run(&all->machine);
 }
@@ -255,6 +255,20 @@ job_pace_changed(void *arg)
 
 	pace_update(all, bk_clock_now());
 	bk_jobs_run(&all->machine);
+}
+
+void
+job_pause_changed(struct destination *d, struct topic *t)
+{
+	struct jobs *all = (struct jobs *)d;
+
+	if (!topic_is_halted(t)) {
+		bk_jobs_resume(&all->machine);
+	} else if (all->reader != NULL && !all->machine.is_dropping) {
+		/* The jobs of other topics start again at once. */
+		output_take_back(all->reader, false, on_taken_back);
+		bk_timer_set(all->pace_timer, 0);
+	}
 }
 
 void

@@ -88,6 +88,8 @@ bool job_reader_responded(struct topic *t, uint64_t id, int status,
     const char *delay);
 /* A limit of pace.c has ended. `arg` is the struct jobs. */
 void job_pace_changed(void *arg);
+/* See destination_ops.pause_changed. */
+void job_pause_changed(struct destination *d, struct topic *t);
 /* No more messages will arrive; see destination_ops.finish. */
 void job_finish_all(struct destination *d, bool completes);
 

@@ -27,9 +27,10 @@ int64_t output_offset(const struct destination *d);
 /* Return the offset from which the reader has certainly not read the output. */
 int64_t output_unread_from(struct destination *d);
 /* With --ack=fd:N, remove the messages that the reader has not begun to read, as far as
- * possible. `on_message` is called for each, from the last to the first, and returns
- * whether it was awaiting a reply. It must not write a message. */
-void output_take_back(struct destination *d,
+ * possible. Those in the pipe stay there unless `recalls` is true. `on_message` is called
+ * for each, from the last to the first, and returns whether it was awaiting a reply. It
+ * must not write a message. */
+void output_take_back(struct destination *d, bool recalls,
     bool (*on_message)(struct topic *t, uint64_t id));
 
 #endif

@@ -30,14 +30,16 @@ awaits_consumer(const struct output *o)
 {
 	if (o->ack == ACK_FD)
 		return (awaits_ids(o) || !bk_async_stdout_empty(o->stream));
-	return (o->count > 0);
+	return (o->ack != ACK_NONE && o->count + o->nheld > 0);
 }
 
 static bool
 all_done(const struct output *o)
 {
+	bool is_paused = o->awaits_resume && !TAILQ_EMPTY(&o->halted);
+
 	return (o->failed ||
-	    (!awaits_consumer(o) && bk_async_stdout_empty(o->stream)));
+	    (!is_paused && !awaits_consumer(o) && bk_async_stdout_empty(o->stream)));
 }
 
 /* Return true if the consumer has read or acknowledged more since the last call. */
@@ -67,7 +69,7 @@ abandon_consumer(struct output *o)
 		    "standard output: timed out waiting for the reader; messages "
 		    "that it may still process, but that will be delivered again: %zu",
 		    o->acks != NULL ? ack_fd_pending(o->acks) - o->withdrawn :
-				      o->count);
+				      o->count + o->nheld);
 }
 
 void
@@ -94,6 +96,8 @@ output_finish(struct destination *d, bool all)
 	if (session_is_interrupted(d->session))
 		output_withdraw_unread(o);
 	o->finishing = true;
+	o->awaits_resume =
+	    all && o->options->count > 0 && o->options->idle_exit == 0;
 	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_TIMEOUT;
 	o->pause = POLL_MIN;
 	bk_timer_set(o->poll_timer, 0);
@@ -141,6 +145,7 @@ output_on_failed(void *arg, int error)
 	o->failed = true;
 	if (error == EPIPE || error == ECONNRESET) {
 		output_note_unread(o);
+		output_warn_held(o);
 		o->closed = true;
 		o->give_up = bk_clock_now() + FINISH_TIMEOUT;
 		output_end_closed(o);

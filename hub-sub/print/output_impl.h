@@ -1,9 +1,11 @@
 /*
  * output_impl.h - the state that the files of output.h share.
  *
- *   output_ack.c  acknowledges or withdraws the messages in the output
- *   output_end.c  waits for the consumer at the end, and handles failures
- *   output.c      appends messages, polls the consumer and applies backpressure
+ *   output_hold.c   delays the acknowledgement of messages that were read ahead
+ *   output_ack.c    acknowledges or withdraws the messages in the output
+ *   output_pause.c  keeps the messages of a paused subscription out of the output
+ *   output_end.c    waits for the consumer at the end, and handles failures
+ *   output.c        appends messages, polls the consumer and applies backpressure
  *
  * output.c records the offsets of each message that it appends in a ring. output_ack.c
  * removes messages from the front when the consumer has passed them, and from the back
@@ -35,6 +37,10 @@ struct output_topic {
 	struct topic
 	    *paused; /* the topic while it is in output.full, or NULL */
 	TAILQ_ENTRY(output_topic) next;
+	/* The topic while it is in output.halted, or NULL. */
+	struct topic *halted;
+	TAILQ_ENTRY(output_topic) next_halted;
+	struct bk_buf withheld; /* see output_pause.c */
 };
 
 struct output {
@@ -43,6 +49,9 @@ struct output {
 	struct output_owner owner;
 	size_t topic_key; /* finds the struct output_topic */
 	enum ack ack;
+	bool is_durable; /* A subscription is consumed, so `ring` is in use. */
+	/* A pause withholds messages here. Workers and jobs handle it elsewhere. */
+	bool obeys_pause;
 	struct bk_async_stdout *stream;
 	struct bk_buf *buf; /* the stream's buffer of unwritten output */
 	/* True if accept_bodies() may be used: each message is
@@ -59,6 +68,13 @@ struct output {
 	/* index of the oldest message, number of messages, and size of the ring
 	 * (a power of two, or 0) */
 	size_t first, count, cap;
+	/* The messages that have left the ring, but are not acknowledged yet. */
+	struct bk_buf held;
+	size_t nheld;
+	struct bk_timer *hold_timer;
+	uint64_t nread; /* all messages that were ever held */
+	TAILQ_HEAD(, output_topic) halted; /* the topics with withheld messages */
+	bool awaits_resume; /* --count includes the withheld messages */
 	uint64_t put; /* total bytes queued for output */
 	/* number of messages that were removed from the output buffer before
 	 * they were written */
@@ -83,8 +99,44 @@ struct output {
 	size_t last_awaited;
 };
 
+/* Return the tracked message with this index, from the oldest. */
+static inline struct pending_message *
+output_pending(const struct output *o, size_t i)
+{
+	return (&o->ring[(o->first + i) & (o->cap - 1)]);
+}
+
+/* Record that a message of `len` bytes was appended to the output. If it is tracked,
+ * the caller must add a reference to its topic. */
+static inline void
+output_track(struct output *o, struct topic *t, uint64_t id, size_t len)
+{
+	uint64_t start = o->put;
+
+	o->put += len;
+	if (o->is_durable)
+		*output_pending(o, o->count++) =
+		    (struct pending_message){t, id, start, start + len};
+}
+
+/* output_hold.c */
+
+/* Return until when the reader must live for the tracked messages within the first `taken`
+ * bytes to count as delivered, in monotonic ns. Return 0 if they count at once. */
+int64_t output_hold_due(const struct output *o, uint64_t taken);
+/* Take over the `n` oldest tracked messages, which belong to one topic, and their
+ * references. The caller removes them from the ring. Return 0, or -1 when out of memory. */
+int output_hold(struct output *o, size_t n, int64_t due);
+/* Acknowledge the held messages that count as delivered. */
+void output_release(struct output *o);
+/* Warn if a reader that has exited has left messages held. */
+void output_warn_held(const struct output *o);
+
 /* output_ack.c */
 
+/* Allocate the memory for tracking one more message, so that output_track() cannot
+ * fail. Return 0, or -1 when out of memory. */
+int output_expect(struct output *o, struct topic *t);
 /* Tell the hub client how many bytes of output are not written yet, so that it
  * can apply backpressure. */
 void output_report_queued(struct output *o);
@@ -97,6 +149,15 @@ bool output_acknowledge_complete(struct output *o);
 void output_withdraw_unread(struct output *o);
 /* Note the messages that a consumer had not begun to read when it closed the output. */
 void output_note_unread(struct output *o);
+
+/* output_pause.c */
+
+/* Keep a formatted message until the pause ends. Return 0, or -1 when out of memory. */
+int output_withhold(struct output *o, struct topic *t, uint64_t id,
+    struct bk_bytes text);
+/* These two functions are members of struct destination_ops. */
+void output_pause_changed(struct destination *d, struct topic *t);
+void output_forget_withheld(struct destination *d);
 
 /* output_end.c */
 

@@ -22,15 +22,38 @@ consume(struct topic *t, uint64_t id)
 		bk_hub_consume(t->base.sub, id);
 }
 
+/* The messages that were read must not fill the window, or they would slow the reader. */
+static void
+extend_window(const struct topic *t)
+{
+	const struct options *o = t->session->o;
+
+	if (o->grows_window && t->base.sub != NULL)
+		bk_hub_extend_window(t->base.sub,
+		    t->read > 0 ? t->read + o->prefs.window : 0);
+}
+
+void
+topic_note_read(struct topic *t, uint64_t first_id, size_t n)
+{
+	t->read += (uint32_t)n;
+	if (t->session->worker != NULL)
+		worker_note_read(t, first_id, n);
+	else if (t->session->o->grows_window && t->base.sub != NULL)
+		bk_hub_adapt_window(t->base.sub, n);
+	extend_window(t);
+}
+
 void
 topic_acknowledge(struct topic *t, uint64_t id, size_t n)
 {
+	assert(t->read >= n);
+	t->read -= (uint32_t)n;
+	extend_window(t);
 	if (t->session->worker != NULL)
-		worker_acknowledge(t, id);
+		worker_acknowledge(t, id, n);
 	else
 		consume(t, id);
-	if (t->session->o->grows_window && t->base.sub != NULL)
-		bk_hub_adapt_window(t->base.sub, n);
 }
 
 int

@@ -39,6 +39,8 @@ struct destination_ops {
 	void (*finish)(struct destination *d, bool all);
 	/* Return true if a message is being processed, or is next in line. */
 	bool (*is_busy)(const struct destination *d);
+	/* Called when an operator's pause begins or ends; see topic_is_halted(). */
+	void (*pause_changed)(struct destination *d, struct topic *t);
 	void (*free)(struct destination *d);
 
 	/* The remaining operations may be NULL. */
@@ -49,8 +51,6 @@ struct destination_ops {
 	 * skipped. The call must not send requests. */
 	void (*wake)(struct destination *d, const struct topic *t,
 	    const struct bk_id_set *ids);
-	/* Called when the pause of a subscription has ended. */
-	void (*resume)(struct destination *d);
 	/* Called at the first signal, before finish(). */
 	void (*stopping)(struct destination *d);
 	/* Called before the subscriptions are closed, which is the last chance to

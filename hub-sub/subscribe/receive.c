@@ -172,8 +172,8 @@ receive_steered(void *arg, enum bk_hub_steer action, struct bk_bytes ids)
 
 	if (action < BK_STEER_PAUSE)
 		steer(arg, is_skipped, ids, 0);
-	else if (action == BK_STEER_RESUME && d->ops->resume != NULL)
-		d->ops->resume(d);
+	else if (d != NULL)
+		d->ops->pause_changed(d, arg);
 }
 
 void

@@ -41,6 +41,7 @@ struct topic {
 	bool positioned;
 	unsigned busy; /* references that keep this struct from being freed */
 	unsigned worker_refs; /* number of references from worker.c */
+	uint32_t read; /* the messages that were read but are not acknowledged */
 	bool draining; /* drain.c has the topic in a queue, or is querying it */
 	STAILQ_ENTRY(topic) drains;
 	/* The subscription's first unacknowledged message id before hub-sub
@@ -259,9 +260,9 @@ bool worker_receive(void *arg, const struct bk_hub_response *delivery);
 /* The hub client's holding() and kept() callbacks. `arg` is the struct topic. */
 int worker_holding(void *arg, struct bk_buf *list);
 void worker_kept(void *arg, struct bk_bytes ids);
-/* Acknowledge a message, and the topic's messages that were passed to the
- * destination before it. */
-void worker_acknowledge(struct topic *t, uint64_t id);
+/* See topic_note_read() and topic_acknowledge(). */
+void worker_note_read(struct topic *t, uint64_t first_id, size_t n);
+void worker_acknowledge(struct topic *t, uint64_t id, size_t n);
 /* Report the last outcome of a message that was passed to the destination. */
 void worker_conclude(struct topic *t, const struct bk_hub_outcome *o);
 /* Return false if a message that was passed to the destination is no longer

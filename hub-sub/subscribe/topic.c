@@ -60,6 +60,18 @@ topic_is_skipped(const struct topic *t)
 	return (t->is_skipped);
 }
 
+bool
+topic_is_halted(const struct topic *t)
+{
+	return (bk_hub_is_halted(t->base.sub));
+}
+
+bool
+topic_has_ended(const struct topic *t)
+{
+	return (t->has_ended);
+}
+
 size_t
 session_reserve_topic_data(struct session *s, size_t size)
 {
@@ -118,8 +130,8 @@ topic_end(struct topic *t, int status)
 	bk_sub_topic_detach(&t->base);
 	t->has_ended = true;
 	/* No event will end the pause now, so the jobs that wait for one must be dropped. */
-	if (was_halted && status == 0 && d != NULL && d->ops->resume != NULL)
-		d->ops->resume(d);
+	if (was_halted && status == 0 && d != NULL)
+		d->ops->pause_changed(d, t);
 	session_topic_ended(t->session, status);
 }
 

@@ -15,6 +15,9 @@ bool topic_is_named(const struct topic *t);
 /* Return true if this is the topic of --dead-letter, and a pattern selected it. Its
  * messages must be acknowledged without being processed. */
 bool topic_is_skipped(const struct topic *t);
+/* Return true while an operator has paused the subscription. */
+bool topic_is_halted(const struct topic *t);
+bool topic_has_ended(const struct topic *t);
 /* Return the caller's own state for a topic; see session_reserve_topic_data(). */
 void *topic_data(struct topic *t, size_t key);
 
@@ -23,8 +26,9 @@ void *topic_data(struct topic *t, size_t key);
 void topic_ref(struct topic *t, size_t n);
 void topic_unref(struct topic *t, size_t n);
 
-/* Acknowledge the `n` oldest messages that the destination has of a topic. The last of
- * them has this id. */
+/* Note that the next `n` messages of a topic have left the destination. */
+void topic_note_read(struct topic *t, uint64_t first_id, size_t n);
+/* Acknowledge the `n` oldest of those messages. The last of them has this id. */
 void topic_acknowledge(struct topic *t, uint64_t id, size_t n);
 /* During a shutdown, note that the reader will not see the messages from this id on. */
 void topic_withdraw(struct topic *t, uint64_t id);

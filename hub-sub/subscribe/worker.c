@@ -18,6 +18,9 @@ struct worker {
 	/* Score from which `capacity` is computed. It grows as the consumer
 	 * reads messages quickly, and is halved after a slow read. */
 	uint32_t prompt;
+	/* The messages that were read but are not acknowledged. They do not count
+	 * against an adaptive capacity. */
+	uint32_t read;
 	/* The topic of the message that was last passed to the destination.
 	 * No more messages are passed while that topic is
 	 * paused. */
@@ -32,15 +35,15 @@ limits(void *owner)
 	const struct destination *d = s->destination;
 	struct destination_limits l = {.wanted = UINT32_MAX};
 	uint32_t taken = bk_holder_count(s->holder);
-	uint32_t window =
-	    s->o->command != NULL ? s->o->prefs.window : w->capacity;
+	uint32_t capacity = w->capacity + w->read;
+	uint32_t window = s->o->command != NULL ? s->o->prefs.window : capacity;
 
 	if (d->ops->limits != NULL)
 		l = d->ops->limits(d);
 	if (s->left >= 0 && s->left < (int64_t)window - taken)
 		window = (uint32_t)s->left + taken;
 	return ((struct bk_holder_limits){.window = window,
-	    .capacity = w->capacity,
+	    .capacity = capacity,
 	    .wanted = l.wanted,
 	    .choice = l.choice,
 	    .is_paused = s->left == 0 || l.exclusive || l.paused ||
@@ -130,23 +133,37 @@ worker_conclude(struct topic *t, const struct bk_hub_outcome *o)
 /* Lower the capacity if the consumer was slow to read a message from the pipe, and raise
  * it gradually otherwise. */
 static void
-adapt_capacity(void *owner, int64_t elapsed)
+adapt_capacity(struct worker *w, int64_t elapsed)
 {
-	struct worker *w = owner;
+	uint32_t unread = bk_holder_count(w->session->holder) - w->read;
 
 	if (elapsed > PROMPT)
 		w->prompt /= 2;
-	else if (bk_holder_count(w->session->holder) > w->capacity / 2 &&
-	    w->capacity < WORKER_WINDOW)
+	else if (unread > w->capacity / 2 && w->capacity < WORKER_WINDOW)
 		w->prompt++;
 	w->capacity = 1 + w->prompt / PROMPT_STEP;
 }
 
 void
-worker_acknowledge(struct topic *t, uint64_t id)
+worker_note_read(struct topic *t, uint64_t first_id, size_t n)
 {
-	bk_holder_acknowledge(t->session->holder, t, id,
-	    t->session->o->adaptive ? adapt_capacity : NULL);
+	struct session *s = t->session;
+	int64_t elapsed;
+
+	if (!s->o->adaptive)
+		return;
+	elapsed = bk_holder_age(s->holder, t, first_id);
+	for (; n > 0; n--, s->worker->read++)
+		adapt_capacity(s->worker, elapsed);
+	bk_holder_wake(s->holder);
+}
+
+void
+worker_acknowledge(struct topic *t, uint64_t id, size_t n)
+{
+	if (t->session->o->adaptive)
+		t->session->worker->read -= (uint32_t)n;
+	bk_holder_acknowledge(t->session->holder, t, id);
 }
 
 void

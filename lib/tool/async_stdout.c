@@ -20,6 +20,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#define WRITES_KEPT 64
+
 struct bk_async_stdout {
 	struct bk_loop *loop;
 	int fd;
@@ -40,6 +42,9 @@ struct bk_async_stdout {
 	 * `consumed` bytes are known to have been read by the receiving
 	 * process, and `synced` bytes were synced to disk. */
 	int64_t written, consumed, synced;
+	/* The values of `written` after the latest writes, as a ring. */
+	int64_t write_ends[WRITES_KEPT];
+	size_t nwrites;
 	bool reset; /* see bk_async_stdout_was_reset() */
 	bool flush_scheduled;
 	bool was_full;
@@ -238,6 +243,7 @@ write_buf(const struct bk_async_stdout *o)
 static void
 drop_written(struct bk_async_stdout *o, size_t n)
 {
+	o->write_ends[o->nwrites++ % WRITES_KEPT] = o->written;
 	if (o->history != NULL)
 		bk_pipe_history_add(o->history,
 		    (struct bk_bytes){bk_buf_head(&o->buf), n});
@@ -321,9 +327,8 @@ bk_async_stdout_end_recall(struct bk_async_stdout *o)
 	ssize_t n;
 
 	/* If the reader has gone, a write would raise SIGPIPE. */
-	if (o->history == NULL || o->error != 0 || bk_async_stdout_empty(o) ||
-	    poll(&(struct pollfd){.fd = o->fd}, 1, 0) == 1 ||
-	    (n = write_buf(o)) == -1)
+	if (o->history == NULL || bk_async_stdout_empty(o) ||
+	    !bk_async_stdout_has_reader(o) || (n = write_buf(o)) == -1)
 		return;
 	o->written += n;
 	drop_written(o, (size_t)n);
@@ -355,6 +360,23 @@ bk_async_stdout_consumed(struct bk_async_stdout *o)
 	if (!o->reset && o->written - unread > o->consumed)
 		o->consumed = o->written - unread;
 	return (o->consumed);
+}
+
+bool
+bk_async_stdout_is_inside_write(const struct bk_async_stdout *o, int64_t offset)
+{
+	for (size_t i = 0; i < WRITES_KEPT; i++)
+		if (o->write_ends[i] == offset)
+			return (false);
+	return (S_ISFIFO(o->mode) && offset < o->written &&
+	    offset > o->write_ends[o->nwrites % WRITES_KEPT]);
+}
+
+bool
+bk_async_stdout_has_reader(const struct bk_async_stdout *o)
+{
+	return (o->error == 0 && !o->reset &&
+	    poll(&(struct pollfd){.fd = o->fd}, 1, 0) != 1);
 }
 
 bool

@@ -75,6 +75,12 @@ int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
  *   other files  bytes written
  */
 int64_t bk_async_stdout_consumed(struct bk_async_stdout *o);
+/* Return true if the output is a pipe, and one recent write has added the bytes on both
+ * sides of `offset`. A reader that stops there has left data that was available. */
+bool bk_async_stdout_is_inside_write(const struct bk_async_stdout *o,
+    int64_t offset);
+/* Return false if the reader has exited, even if the loop has not reported that yet. */
+bool bk_async_stdout_has_reader(const struct bk_async_stdout *o);
 /* Return whether standard output is a socket whose peer closed it without
  * reading all data. This becomes known only during a write or a call of
  * bk_async_stdout_consumed(). */

@@ -62,9 +62,10 @@ bool bk_holder_has(const struct bk_holder *h, const void *topic, uint64_t id);
 /* Report the last outcome of a message that the owner has taken. */
 void bk_holder_conclude(struct bk_holder *h, const void *topic,
     const struct bk_hub_outcome *o);
-/* Acknowledge a taken message, and those of its topic that were taken earlier. Before
- * each, call each() with the time for which the owner has had the message. It may be NULL. */
-void bk_holder_acknowledge(struct bk_holder *h, const void *topic, uint64_t id,
-    void (*each)(void *owner, int64_t elapsed));
+/* Return for how many nanoseconds the owner has had a message. */
+int64_t bk_holder_age(const struct bk_holder *h, const void *topic,
+    uint64_t id);
+/* Acknowledge a message, and those of its topic that the owner took before it. */
+void bk_holder_acknowledge(struct bk_holder *h, const void *topic, uint64_t id);
 
 #endif

@@ -262,7 +262,7 @@ finish_jobs(void *user)
 
 	FOREACH(r, u->readings, TOPICS) {
 		order_note_end(r);
-		bk_holder_acknowledge(u->holder, r, r->taken, NULL);
+		bk_holder_acknowledge(u->holder, r, r->taken);
 	}
 }
 

@@ -12,6 +12,7 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "client/hub/hub_consumer.h"
 #include "wire/hedwig/hedwig_consumer.h"
 #include "wire/hedwig/hedwig_delivery.h"
 
@@ -30,6 +31,7 @@
  * at BK_HUB_CREDIT if the application only accumulates WAITING_MAX bytes. */
 #define CREDIT_ROUND_TRIPS 2
 #define WINDOW_ROUND_TRIPS 4
+#define IN_FLIGHT_MAX 250000 /* the largest window without its extension */
 /* A window also allows for this delay in each round trip, because the hub may have
  * to read the log or wait for a processor. */
 #define HUB_DELAY (1 * BK_MS)
@@ -53,12 +55,26 @@ bk_hub_adapt_window(struct bk_hub_sub *s, size_t n)
 	    s->route->link->round_trip + HUB_DELAY);
 }
 
+void
+bk_hub_extend_window(struct bk_hub_sub *s, uint32_t n)
+{
+	bool has_grown = n > s->extension;
+
+	s->extension = n;
+	if (has_grown && bk_hub_credit_window(s) != 0) {
+		s->consume_due = true;
+		bk_hub_sub_defer(s);
+	}
+}
+
 uint64_t
 bk_hub_credit_window(const struct bk_hub_sub *s)
 {
 	if (!s->adapts_window || !bk_hub_link_has_features(s->route->link))
 		return (0);
-	return (MAX(1, WINDOW_ROUND_TRIPS * bk_hub_rate_get(&s->rate)));
+	return (s->extension +
+	    MIN(MAX(1, WINDOW_ROUND_TRIPS * bk_hub_rate_get(&s->rate)),
+		IN_FLIGHT_MAX));
 }
 
 /* Return whether so many messages wait for the application that the hubs should
