@@ -351,6 +351,12 @@ int bk_receive_many(struct bk_subscription *subscription, int timeout_ms,
  * `packed` is NULL, it gets the details of all runs in one block without pointers. */
 int bk_batch_runs(struct bk_subscription *subscription,
     const struct bk_item_run **runs, size_t *count, const void **packed);
+/* For language bindings that hand out a batch one message at a time: get a flag that a
+ * pause sets to 0. It is valid until the handle is closed. */
+int bk_batch_guard(struct bk_subscription *subscription,
+    const volatile int **is_current);
+/* Give back all messages of the latest batch but the first `count`. */
+int bk_batch_shorten(struct bk_subscription *subscription, size_t count);
 /* Acknowledge the received messages up to and including `receipt`, without
  * waiting. The others are delivered again to the subscription's next client. */
 int bk_acknowledge(struct bk_subscription *subscription, uint64_t receipt);

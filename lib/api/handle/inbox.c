@@ -147,6 +147,42 @@ bk_inbox_put_gap(struct bk_inbox *in, const char *why)
 	    true);
 }
 
+static void
+filter(struct bk_inbox *in, struct bk_buf *items,
+    bool (*keeps)(void *handle, const struct bk_item *item))
+{
+	size_t end = items->start;
+
+	for (size_t at = items->start, size; at < items->end; at += size) {
+		const struct bk_item *item = (void *)(items->data + at);
+
+		size = record_size(item);
+		if (item->data != NULL && !keeps(in, item))
+			continue;
+		memmove(items->data + end, item, size);
+		end += size;
+	}
+	items->end = end;
+}
+
+/* The application is waiting for this call, so the buffers need no lock. */
+void
+bk_inbox_filter(struct bk_inbox *in,
+    bool (*keeps)(void *handle, const struct bk_item *item))
+{
+	bool was_full = is_full(in);
+
+	in->is_current = true;
+	filter(in, &in->reading, keeps);
+	filter(in, &in->filling, keeps);
+	(void)pthread_mutex_lock(&in->c->lock);
+	in->has_unread = bk_buf_len(&in->reading) > 0;
+	update_descriptor(in);
+	if (was_full)
+		bk_api_post(in->c, &in->resume);
+	(void)pthread_mutex_unlock(&in->c->lock);
+}
+
 void
 bk_inbox_end(struct bk_inbox *in, int result, const char *why)
 {
@@ -216,6 +252,7 @@ bk_inbox_open(struct bk_api_call *call, size_t size, void (*resume)(void *),
 		return (NULL);
 	}
 	in->c = call->c;
+	in->is_current = true;
 	in->resume = (struct bk_api_task){.run = resume, .arg = in};
 	bk_notifier_init(&in->notifier);
 	call->arg = in;
@@ -281,12 +318,21 @@ await_item(struct bk_inbox *in, int timeout_ms)
 
 	if (!bk_api_is_usable(in != NULL ? in->c : NULL))
 		return (BK_INVALID);
-	in->nruns = 0;
-	if (bk_buf_len(&in->reading) == 0) {
-		clear_details(&in->reading_details);
-		(void)pthread_mutex_lock(&in->c->lock);
-		result = refill(in, bk_api_deadline(timeout_ms));
-		(void)pthread_mutex_unlock(&in->c->lock);
+	in->nruns = in->batch_count = 0;
+	while (result == BK_OK) {
+		if (bk_buf_len(&in->reading) == 0) {
+			clear_details(&in->reading_details);
+			(void)pthread_mutex_lock(&in->c->lock);
+			result = refill(in, bk_api_deadline(timeout_ms));
+			(void)pthread_mutex_unlock(&in->c->lock);
+		} else if (!in->is_current) {
+			result = bk_api_call(&(struct bk_api_call){.c = in->c,
+						 .arg = in,
+						 .is_unlimited = true},
+			    in->revise);
+		} else {
+			break;
+		}
 	}
 	return (result);
 }
@@ -384,6 +430,7 @@ bk_inbox_take_many(struct bk_inbox *in, int timeout_ms, size_t max,
 	}
 	bk_buf_consume(&in->batch_items, bk_buf_len(&in->batch_items));
 	bk_buf_consume(&in->batch_data, bk_buf_len(&in->batch_data));
+	in->batch_start = in->reading.start;
 	/* A batch ends at a gap, and where the ids start again after a restore. */
 	for (; n < max && bk_buf_len(&in->reading) > 0; n++) {
 		const struct bk_item *next = peek(in);
@@ -398,10 +445,27 @@ bk_inbox_take_many(struct bk_inbox *in, int timeout_ms, size_t max,
 	if (n == 0)
 		return (bk_api_fail(bk_api_why(), BK_SYSTEM, "out of memory"));
 	batch->items = (void *)bk_buf_head(&in->batch_items);
-	batch->count = n;
+	batch->count = in->batch_count = n;
 	if ((batch->size = bk_buf_len(&in->batch_data)) > 0)
 		batch->data = bk_buf_head(&in->batch_data);
 	return (BK_OK);
+}
+
+const struct bk_item *
+bk_inbox_shorten(struct bk_inbox *in, size_t count)
+{
+	const struct bk_item *last = NULL;
+
+	in->reading.start = in->batch_start;
+	for (in->batch_count = 0; in->batch_count < count; in->batch_count++) {
+		last = peek(in);
+		in->reading.start += record_size(last);
+	}
+	(void)pthread_mutex_lock(&in->c->lock);
+	in->has_unread = true;
+	update_descriptor(in);
+	(void)pthread_mutex_unlock(&in->c->lock);
+	return (last);
 }
 
 int

@@ -24,11 +24,16 @@ struct bk_inbox {
 	/* The application calls this with the lock when the inbox is empty. If the
 	 * cause is known, it writes that to `why`. */
 	void (*explain)(void *handle, char *why);
+	/* If the connection's thread clears is_current, the application takes no item
+	 * until it has made the call revise(), which must use bk_inbox_filter(). */
+	_Atomic int is_current;
+	bk_api_fn *revise;
 	/* This group belongs to the application. */
 	struct bk_buf reading, batch_items, batch_data, batch_details;
 	struct bk_inbox_details reading_details;
 	struct bk_item_run *runs; /* Those of the batch. */
 	size_t nruns, run_capacity;
+	size_t batch_start, batch_count; /* The batch's place in `reading`. */
 
 	/* This group belongs to the connection's thread. */
 	bool is_announcing;
@@ -58,6 +63,9 @@ int bk_inbox_take(struct bk_inbox *in, int timeout_ms,
     const struct bk_item **item);
 int bk_inbox_take_many(struct bk_inbox *in, int timeout_ms, size_t max,
     struct bk_item_batch *batch);
+/* Put back the items of the latest batch, except for the first `count`. Return the last of
+ * those, or NULL. */
+const struct bk_item *bk_inbox_shorten(struct bk_inbox *in, size_t count);
 int bk_inbox_fd(struct bk_inbox *in, int *fd);
 
 /* The functions below run on the connection's thread. */
@@ -69,6 +77,9 @@ bool bk_inbox_put_message(struct bk_inbox *in, const struct bk_item *item,
     const struct bk_hub_response *delivery);
 /* Queue a gap, for which the application gets BK_LOST and the text `why`. */
 void bk_inbox_put_gap(struct bk_inbox *in, const char *why);
+/* During revise(), remove the items for which keeps() returns false. Gaps stay. */
+void bk_inbox_filter(struct bk_inbox *in,
+    bool (*keeps)(void *handle, const struct bk_item *item));
 /* Set the final result, unless the inbox has one. */
 void bk_inbox_end(struct bk_inbox *in, int result, const char *why);
 /* Describe why an item cannot be read. */

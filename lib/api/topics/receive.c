@@ -1,6 +1,7 @@
 /* receive.c - receives and acknowledges the messages of a subscription. */
 #include "api/topics/subscription_impl.h"
 
+#include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
 
 #include <endian.h>
@@ -55,7 +56,7 @@ issue_receipt(struct bk_subscription *s, struct bk_api_topic *t, uint64_t id)
 		return (id);
 	/* The ids start again after a restore of the hubs' data. */
 	if (id <= t->queued)
-		bk_receipts_forget(&s->receipts, &t->base);
+		bk_receipts_forget(&s->receipts, &t->base, 0);
 	return (bk_receipts_add(&s->receipts, &t->base, id));
 }
 
@@ -96,6 +97,8 @@ bk_api_topic_message(void *topic, const struct bk_hub_response *delivery)
 		    why);
 	atomic_store_explicit(&s->arrived, item.receipt, memory_order_release);
 	bk_api_window_add(&s->window, &t->unacknowledged, item.receipt);
+	if (bk_hub_is_halted(t->base.sub))
+		s->inbox.is_current = false;
 	has_room = bk_inbox_put_message(&s->inbox, &item, delivery);
 	t->queued = m.id;
 	if (m.id == t->before_lost)
@@ -113,7 +116,7 @@ bk_api_topic_removed(struct bk_sub_topic *topic)
 
 	if (t->base.is_paused)
 		TAILQ_REMOVE(&s->paused, t, link);
-	bk_receipts_forget(&s->receipts, topic);
+	bk_receipts_forget(&s->receipts, topic, 0);
 	bk_buf_fini(&t->unacknowledged);
 	s->topic = NULL;
 }
@@ -213,10 +216,12 @@ bk_receive_many(struct bk_subscription *s, int timeout_ms, size_t max,
 	int result =
 	    bk_inbox_take_many((struct bk_inbox *)s, timeout_ms, max, batch);
 
-	if (result == BK_OK)
-		s->received = batch->items[batch->count - 1].id +
-		    s->inbox.runs[s->inbox.nruns - 1].receipt_offset;
-	return (result);
+	if (result != BK_OK)
+		return (result);
+	s->before_batch = s->received;
+	s->received = batch->items[batch->count - 1].id +
+	    s->inbox.runs[s->inbox.nruns - 1].receipt_offset;
+	return (BK_OK);
 }
 
 static bool

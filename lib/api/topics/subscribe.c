@@ -115,7 +115,8 @@ attach(struct bk_api_call *call, struct bk_subscription *s,
 	    .attached = on_attached,
 	    .removed = bk_api_topic_removed,
 	    .delivery = {.message = bk_api_topic_message,
-		.skipped = bk_api_topic_skipped},
+		.skipped = bk_api_topic_skipped,
+		.steered = bk_api_topic_steered},
 	};
 	const struct bk_subscriber_params p = {
 	    .name = *name,
@@ -147,6 +148,7 @@ prepare(struct bk_api_call *call, struct bk_subscription *s)
 	s->is_pattern = (call->flags & BK_PATTERN) != 0;
 	s->receipts.base = bk_receipts_base();
 	s->inbox.explain = explain_wait;
+	s->inbox.revise = bk_api_subscription_revise;
 	s->acknowledge =
 	    (struct bk_api_task){.run = bk_api_subscription_acknowledge,
 		.arg = s};

@@ -2,7 +2,8 @@
  * subscription_impl.h - the handle of a subscription to a topic or a pattern.
  *
  * subscribe.c opens and closes the handle, and receive.c passes messages and
- * acknowledgements through it. Without a pattern, a message's receipt is its id.
+ * acknowledgements through it, except for those that pause.c gives back. Without a
+ * pattern, a message's receipt is its id.
  */
 #ifndef BK_SUBSCRIPTION_IMPL_H
 #define BK_SUBSCRIPTION_IMPL_H
@@ -28,6 +29,7 @@ struct bk_subscription {
 	bool is_pattern;
 	/* The last receipts that the application and the inbox have got. */
 	_Atomic uint64_t received, arrived;
+	uint64_t before_batch; /* The value of `received` before the latest batch. */
 	_Atomic bool discards; /* A topic has a stored filter or bound. */
 	struct bk_api_window window;
 	/* A pattern has its own hub client, and a topic uses the connection's. */
@@ -67,5 +69,12 @@ void bk_api_subscription_resume(void *subscription);
 void bk_api_subscription_acknowledge(void *subscription);
 /* Do that for the last time, and note which messages the application has seen. */
 void bk_api_subscription_conclude(struct bk_subscription *s);
+
+/* The functions below are in pause.c, and run on the connection's thread. */
+
+void bk_api_topic_steered(void *topic, enum bk_hub_steer action,
+    struct bk_bytes ids);
+/* The inbox's revise(). */
+int bk_api_subscription_revise(struct bk_api_call *call);
 
 #endif

@@ -107,6 +107,15 @@ bk_api_window_add(struct bk_api_window *w, struct bk_buf *receipts,
 }
 
 void
+bk_api_window_forget(struct bk_api_window *w, struct bk_buf *receipts)
+{
+	bk_buf_consume(receipts, bk_buf_len(receipts));
+	(void)pthread_mutex_lock(&w->c->lock);
+	w->blocker = 0;
+	(void)pthread_mutex_unlock(&w->c->lock);
+}
+
+void
 bk_api_window_acknowledge(struct bk_api_window *w, uint64_t receipt)
 {
 	if (receipt > w->acknowledged)

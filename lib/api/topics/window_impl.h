@@ -32,6 +32,8 @@ void bk_api_window_fini(struct bk_api_window *w);
  * `receipts` for each topic. */
 void bk_api_window_add(struct bk_api_window *w, struct bk_buf *receipts,
     uint64_t receipt);
+/* Stop counting a topic's messages, because some were given back. */
+void bk_api_window_forget(struct bk_api_window *w, struct bk_buf *receipts);
 
 /* The caller of the functions below holds the connection's lock. */
 

@@ -68,9 +68,15 @@ bk_receipts_take(struct bk_receipts *r, uint64_t receipt,
 }
 
 void
-bk_receipts_forget(struct bk_receipts *r, const struct bk_sub_topic *t)
+bk_receipts_forget(struct bk_receipts *r, const struct bk_sub_topic *t,
+    uint64_t from)
 {
-	for (size_t i = 0; i < count(r); i++)
-		if (run_at(r, i)->topic == t)
-			run_at(r, i)->topic = NULL;
+	for (size_t i = 0; i < count(r); i++) {
+		struct run *run = run_at(r, i);
+
+		if (run->topic == t && run->first >= from)
+			run->topic = NULL;
+		else if (run->topic == t)
+			run->last = MIN(run->last, from - 1);
+	}
 }

@@ -26,7 +26,8 @@ uint64_t bk_receipts_add(struct bk_receipts *r, struct bk_sub_topic *t,
  * messages to visit(). */
 void bk_receipts_take(struct bk_receipts *r, uint64_t receipt,
     void (*visit)(struct bk_sub_topic *t, uint64_t id));
-/* Forget the messages of a topic that is about to be freed, or whose ids start again. */
-void bk_receipts_forget(struct bk_receipts *r, const struct bk_sub_topic *t);
+/* Forget a topic's messages from the receipt `from` on, so that no receipt covers them. */
+void bk_receipts_forget(struct bk_receipts *r, const struct bk_sub_topic *t,
+    uint64_t from);
 
 #endif

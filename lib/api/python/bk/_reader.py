@@ -9,8 +9,8 @@ import io
 import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator
-from ctypes import byref, c_uint64, c_void_p, sizeof
-from itertools import chain, cycle, repeat, takewhile
+from ctypes import byref, c_int, c_uint64, c_void_p, sizeof
+from itertools import chain, compress, cycle, repeat, takewhile
 from operator import length_hint, methodcaller
 from typing import Any, NoReturn, TypeVar, cast
 
@@ -57,14 +57,14 @@ class Reader(Handle, chain[Item]):
     """An iterator over items. It can continue after LostError."""
 
     # In a subclass of chain, other attributes are slow to access.
-    __slots__ = ("_decoded", "_items", "_quick_pointer")
+    __slots__ = ("_decoded", "_items", "_supply", "_quick_pointer")
     _take: Callable[..., int]
 
     def __new__(cls: type[R]) -> R:
         # A method __next__() would be slower than chain, which alternates between the
         # items of a batch and an empty iterator that fetches the next batch.
         owner: list[R] = []
-        parts = map(getattr, cycle(owner), cycle(("_items", "_refiller")))
+        parts = map(getattr, cycle(owner), cycle(("_supply", "_refiller")))
         self = cast(R, cls.from_iterable(takewhile(bool, parts)))
         owner.append(weakref.proxy(self))
         return self
@@ -75,6 +75,7 @@ class Reader(Handle, chain[Item]):
         self._refiller: Iterator[Item] | None = self._refills  # None after the end.
         self._batch = CBatch()  # It is not empty until its items are in the iterator.
         self._items = NO_ITEMS
+        self._supply = NO_ITEMS  # It takes from _items, unless a pause has begun.
         self._decoded: list[Item] = []  # The list behind that iterator.
         self._gap: LostError | None = None
         self._filling = RLock()
@@ -84,12 +85,12 @@ class Reader(Handle, chain[Item]):
 
     def read(self, timeout: float | None = None) -> Item:
         """Return the next item. Raise AgainError after `timeout` seconds."""
-        for item in self._items:
+        for item in self._supply:
             return item
         deadline = deadline_after(timeout)
         while True:
             self._fill(deadline)
-            for item in self._items:
+            for item in self._supply:
                 return item
 
     def _refill(self) -> NoReturn:
@@ -148,10 +149,16 @@ class Reader(Handle, chain[Item]):
         infos, data = batch.items[:batch.count * INFO_SIZE], batch.data[:batch.size]
         if infos:
             self._decoded = decode(infos, data, self._positions())
-            self._items, batch.count, batch.size = iter(self._decoded), 0, 0
+            items = iter(self._decoded)
+            supply = self._guard(items)
+            self._items, self._supply, batch.count, batch.size = items, supply, 0, 0
         elif data:
             self._gap, batch.size = LostError(data.decode(errors="replace")), 0
         return 0
+
+    def _guard(self, items: Iterator[Item]) -> Iterator[Item]:
+        """Return the iterator through which the caller gets the items of a batch."""
+        return items
 
     def _positions(self) -> Iterable[Position] | None:
         """Return the positions of the batch's items, unless the batch contains them."""
@@ -184,6 +191,9 @@ class Subscription(Reader):
 
     def __init__(self) -> None:
         self._acknowledged = 0
+        self._is_current: c_int | None = None  # The flag of bk_batch_guard().
+        self._checks: Iterator[c_int] = iter(())  # It has that flag once for each item.
+        self._unwanted: list[Item] = []  # The end of the batch, until libbk has it back.
         super().__init__()
 
     def acknowledge(self, message: Item) -> None:
@@ -197,6 +207,32 @@ class Subscription(Reader):
         argument = number if number < SMALL_ID_LIMIT else c_uint64(number)
         if quick_acknowledge(self._quick_pointer, argument):
             self._acknowledge_slowly(number)
+
+    def _fetch(self, ms: int) -> int:
+        if self._is_current is not None and not self._is_current:
+            list(self._checks)
+            self._unwanted += self._items
+        if self._unwanted:
+            kept = len(self._decoded) - len(self._unwanted)
+            if result := libbk.bk_batch_shorten(self._pointer, kept):
+                return result
+            self._unwanted = []
+        return super()._fetch(ms)
+
+    def _guard(self, items: Iterator[Item]) -> Iterator[Item]:
+        if self._is_current is None:
+            address = c_void_p()
+            if libbk.bk_batch_guard(self._pointer, byref(address)) or not address.value:
+                return items  # A signal handler has closed the handle.
+            self._is_current = c_int.from_address(address.value)
+        self._checks = repeat(self._is_current, len(self._decoded))
+        # compress() tests the flag in libbk's memory without running Python code.
+        return map(next, compress(repeat(items), self._checks))
+
+    def _forget_memory(self) -> None:
+        super()._forget_memory()
+        self._is_current = None
+        list(self._checks)
 
     def _positions(self) -> Iterable[Position]:
         return batch_positions(self._pointer)

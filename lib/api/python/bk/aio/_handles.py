@@ -155,22 +155,24 @@ class Reader(Handle[R]):
     async def read(self, timeout: float | None = None) -> Item:
         """Return the next item. Raise AgainError after `timeout` seconds."""
         if time.monotonic() < self._turn_end:
-            for item in self._blocking._items:
+            for item in self._blocking._supply:
                 return item
         deadline = deadline_after(timeout)
         await asyncio.sleep(0)  # A backlog must not starve the other tasks.
-        await self._repeat(partial(self._blocking._fill, 0), deadline)
-        # The descriptor no longer shows the rest of the batch.
-        self._watcher.wake_all()
-        self._turn_end = time.monotonic() + TURN
-        return self._blocking.read(0)
+        while True:
+            await self._repeat(partial(self._blocking._fill, 0), deadline)
+            # The descriptor no longer shows the rest of the batch.
+            self._watcher.wake_all()
+            self._turn_end = time.monotonic() + TURN
+            for item in self._blocking._supply:
+                return item
 
     def __aiter__(self: H) -> H:
         return self
 
     async def __anext__(self) -> Item:
         if time.monotonic() < self._turn_end:
-            for item in self._blocking._items:
+            for item in self._blocking._supply:
                 return item
         try:
             return await self.read()
