@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "base/os/clock.h"
-#include "wire/hedwig/hedwig.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -134,7 +134,7 @@ backlog_totals_put(struct backlog_totals *t, const struct intern_table *names,
     struct bk_buf *rows)
 {
 	sort_by_size(t);
-	for (size_t i = 0; i < MIN(t->n, BACKLOG_NAMES_MAX); i++) {
+	for (size_t i = 0; i < t->n; i++) {
 		const struct backlog_total *b = t->all[i];
 		const struct bk_hub_sub_state row = {
 		    .name = intern_text(names, b->subscriber),
@@ -146,6 +146,10 @@ backlog_totals_put(struct backlog_totals *t, const struct intern_table *names,
 		    .bytes = b->bytes,
 		};
 
+		if (i >= BACKLOG_NAMES_MAX &&
+		    !bk_bytes_equal(row.name,
+			bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER)))
+			continue;
 		if (b->count > 0 && bk_hub_sub_state_put(&row, rows) == -1)
 			return (-1);
 	}

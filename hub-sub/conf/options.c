@@ -35,7 +35,7 @@ static struct {
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
 	    *hub, *keyring_file, *since, *retry_delay, *number, *rate, *pause;
 	bool shared, drain;
-	bool create, attach, force, raw, once, in_order;
+	bool create, attach, force, raw, once, in_order, no_keep_dead;
 	bool peek, lag, unsubscribe, yes, lists, resume;
 	int64_t count, window, bound, jobs, timeout, max_tries, retry_for,
 	    idle_exit, per_topic;
@@ -71,6 +71,8 @@ static struct bk_opt table[] = {
 	.help = "start at most N jobs in any period of TIME"},
     {0, "dead-letter", BK_OPT_TEXT, .value = &given.dead_letter, .arg = "TOPIC",
 	.help = "move messages to TOPIC on exit 65 or the last try"},
+    {0, "no-keep-dead", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.no_keep_dead,
+	.help = "leave dead letters to the subscribers of their topic"},
     {0, "seek", BK_OPT_TEXT, BK_OPT_BRIEF, &given.seek, .arg = "PLACE",
 	.help = "begin at start, end or an ID, or skip +N messages"},
     {0, "since", BK_OPT_TEXT, BK_OPT_BRIEF, &given.since, .arg = "WHEN",
@@ -401,6 +403,7 @@ parse_failures(struct options *o)
 
 	o->timeout = given.timeout;
 	o->max_tries = given.max_tries;
+	o->no_keep_dead = given.no_keep_dead;
 	o->has_retry_delay = given.retry_delay != NULL;
 	if (o->command == NULL && o->timeout != 0)
 		bk_usage("--timeout needs a command after --");
@@ -409,6 +412,8 @@ parse_failures(struct options *o)
 		o->dead_letter != NULL))
 		bk_usage("--max-tries, --retry-delay and --dead-letter need a "
 			 "command after --, or --ack=fd:N");
+	if (o->no_keep_dead && o->dead_letter == NULL)
+		bk_usage("--no-keep-dead needs --dead-letter TOPIC");
 	if (o->max_tries != 0 && o->dead_letter == NULL)
 		bk_usage(
 		    "--max-tries needs --dead-letter TOPIC, which receives "

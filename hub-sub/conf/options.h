@@ -99,7 +99,8 @@ struct options {
 	int64_t delay_first, delay_max;
 	/* --rate allows this many starts (0 for any number) in this period, in ns */
 	int64_t rate_count, rate_period;
-	const char *dead_letter;    /* topic of --dead-letter, or NULL */
+	const char *dead_letter; /* topic of --dead-letter, or NULL */
+	bool no_keep_dead;
 	struct bk_keyring *keyring; /* keys of --seal, or NULL */
 	struct bk_buf own_command;  /* see bk_hubs_put_command() */
 	struct bk_hubs_config hubs;

@@ -20,9 +20,9 @@ struct job {
 	uint32_t delivery;             /* the number that the next try shows */
 	uint32_t attachment;           /* see assignment_check() */
 	struct bk_timer *signal_timer; /* delays the end of a try, or is NULL */
-	int64_t offset; /* where the last try begins in the output */
+	int64_t offset;  /* where the last try begins in the output */
 	int64_t started; /* when that try began, in monotonic ns */
-	size_t size;    /* bytes allocated for this job */
+	size_t size;     /* bytes allocated for this job */
 	uint8_t content[];
 };
 

@@ -39,7 +39,8 @@ all_done(const struct output *o)
 	bool is_paused = o->awaits_resume && !TAILQ_EMPTY(&o->halted);
 
 	return (o->failed ||
-	    (!is_paused && !awaits_consumer(o) && bk_async_stdout_empty(o->stream)));
+	    (!is_paused && !awaits_consumer(o) &&
+		bk_async_stdout_empty(o->stream)));
 }
 
 /* Return true if the consumer has read or acknowledged more since the last call. */

@@ -73,9 +73,10 @@ struct output {
 	size_t nheld;
 	struct bk_timer *hold_timer;
 	uint64_t nread; /* all messages that were ever held */
-	TAILQ_HEAD(, output_topic) halted; /* the topics with withheld messages */
-	bool awaits_resume; /* --count includes the withheld messages */
-	uint64_t put; /* total bytes queued for output */
+	TAILQ_HEAD(,
+	    output_topic) halted; /* the topics with withheld messages */
+	bool awaits_resume;       /* --count includes the withheld messages */
+	uint64_t put;             /* total bytes queued for output */
 	/* number of messages that were removed from the output buffer before
 	 * they were written */
 	size_t withdrawn;

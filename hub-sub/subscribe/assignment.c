@@ -29,8 +29,7 @@ extend_window(const struct topic *t)
 	const struct options *o = t->session->o;
 
 	if (o->grows_window && t->base.sub != NULL)
-		bk_hub_extend_window(t->base.sub,
-		    t->read > 0 ? t->read + o->prefs.window : 0);
+		bk_hub_extend_window(t->base.sub, o->prefs.window, t->read);
 }
 
 void
@@ -54,6 +53,8 @@ topic_acknowledge(struct topic *t, uint64_t id, size_t n)
 		worker_acknowledge(t, id, n);
 	else
 		consume(t, id);
+	if (id == t->last && options_name_one_topic(t->session->o))
+		drain_hurry(t->session->drain);
 }
 
 int

@@ -88,6 +88,13 @@ begin_round(void *arg)
 	continue_round(d);
 }
 
+void
+drain_hurry(struct drain *d)
+{
+	if (d != NULL && d->queries == 0)
+		bk_timer_set(d->timer, 0);
+}
+
 struct drain *
 drain_new(struct session *s, bool (*started)(const struct session *s))
 {

@@ -41,7 +41,8 @@ struct topic {
 	bool positioned;
 	unsigned busy; /* references that keep this struct from being freed */
 	unsigned worker_refs; /* number of references from worker.c */
-	uint32_t read; /* the messages that were read but are not acknowledged */
+	uint32_t
+	    read; /* the messages that were read but are not acknowledged */
 	bool draining; /* drain.c has the topic in a queue, or is querying it */
 	STAILQ_ENTRY(topic) drains;
 	/* The subscription's first unacknowledged message id before hub-sub
@@ -215,6 +216,8 @@ struct drain *drain_new(struct session *s,
     bool (*started)(const struct session *s));
 /* Free a drain, which may be NULL. */
 void drain_free(struct drain *d);
+/* Ask the hubs now, because the backlog may be finished. `d` may be NULL. */
+void drain_hurry(struct drain *d);
 /* Note that a topic has unfinished messages. */
 void drain_expect(struct topic *t);
 

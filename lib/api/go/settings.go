@@ -64,6 +64,9 @@ type WorkOptions struct {
 	// PerTopic lets all workers together run only this many of each topic's oldest jobs, so 1
 	// keeps each topic in order. With 0, the subscription's stored limit applies.
 	PerTopic int
+	// NoKeepDead leaves dead letters to the subscribers of their topic, such as another worker,
+	// instead of also keeping them for the subscription dead-letter. It needs DeadLetter.
+	NoKeepDead bool
 }
 
 func (o *WorkOptions) concurrency() int {
@@ -115,6 +118,9 @@ func (o *WorkOptions) settings() string {
 	}
 	if o.DeadLetter != "" {
 		add("dead-letter %s", quote(o.DeadLetter))
+	}
+	if o.NoKeepDead {
+		add("no-keep-dead")
 	}
 	if o.MaxTries != 0 {
 		add("max-tries %d", o.MaxTries)

@@ -35,6 +35,8 @@ keep_or_return(void *subscription, const struct bk_item *item)
 		return (true);
 	if (item->id <= t->queued) {
 		t->queued = item->id - 1;
+		t->returned_id = item->id;
+		t->returned_tries = (uint32_t)item->details->tries;
 		bk_receipts_forget(&s->receipts, &t->base, item->receipt);
 		bk_api_window_forget(&s->window, &t->unacknowledged);
 		bk_hub_redeliver(t->base.sub, t->queued);

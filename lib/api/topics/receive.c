@@ -83,9 +83,17 @@ bk_api_topic_message(void *topic, const struct bk_hub_response *delivery)
 	    bk_hub_decrypt(s->inbox.settings.keyring, t->base.name, &m);
 	struct bk_item item = {m.body.data, m.body.len, m.time_ms, {-1, -1},
 	    m.id, NULL, issue_receipt(s, t, m.id)};
+	struct bk_hub_response again;
 	char why[BK_API_TEXT];
 	bool has_room;
 
+	/* The hub also counts the delivery that the application has not seen. */
+	if (m.id == t->returned_id) {
+		again = *delivery;
+		again.delivery = t->returned_tries;
+		delivery = &again;
+		t->returned_id = 0;
+	}
 	queue_gap(t, MIN(t->last_lost, m.id - 1));
 	if (s->is_pattern && item.receipt == 0)
 		status = BK_ENOMEM;

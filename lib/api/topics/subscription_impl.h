@@ -20,6 +20,9 @@ struct bk_api_topic {
 	/* The hub's latest notice of a loss: the message that precedes the gap,
 	 * and the last id in the gap. */
 	uint64_t before_lost, last_lost;
+	/* The first message that a pause has given back, and its delivery count. */
+	uint64_t returned_id;
+	uint32_t returned_tries;
 	struct bk_buf unacknowledged; /* See bk_api_window_add(). */
 	TAILQ_ENTRY(bk_api_topic) link;
 };
@@ -29,7 +32,8 @@ struct bk_subscription {
 	bool is_pattern;
 	/* The last receipts that the application and the inbox have got. */
 	_Atomic uint64_t received, arrived;
-	uint64_t before_batch; /* The value of `received` before the latest batch. */
+	uint64_t
+	    before_batch; /* The value of `received` before the latest batch. */
 	_Atomic bool discards; /* A topic has a stored filter or bound. */
 	struct bk_api_window window;
 	/* A pattern has its own hub client, and a topic uses the connection's. */

@@ -1,6 +1,7 @@
 /* dead_letter.c - builds and publishes dead letters. */
 #include "client/worker/dead_letter.h"
 
+#include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/hub/hub_patterns.h"
 #include "client/worker/dead_report.h"
@@ -469,6 +470,18 @@ refused(const struct bk_dead_move *move, int error)
 		    strerror(error));
 }
 
+/* Handle a hub's refusal of a request that needs the right `right`. */
+static void
+rejected(const struct bk_dead_move *move, enum bk_status status,
+    const char *right)
+{
+	char why[80];
+
+	(void)snprintf(why, sizeof(why),
+	    "permission denied: this client lacks the right '%s'", right);
+	fail(move, status, status == BK_EACCESS ? why : bk_status_text(status));
+}
+
 void
 bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
     uint64_t id)
@@ -479,7 +492,7 @@ bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
 
 	(void)arg;
 	if (status != BK_OK) {
-		fail(move, status, bk_status_text(status));
+		rejected(move, status, "publish");
 		return;
 	}
 	d->ops->describe(move->job, &j);
@@ -489,23 +502,47 @@ bk_dead_letter_published(void *arg, void *tag, enum bk_status status,
 }
 
 static void
+publish_if_assigned(struct bk_dead_move *move)
+{
+	struct bk_dead_job j;
+
+	if (!move->letters->ops->may_proceed(move->job))
+		return;
+	move->letters->ops->describe(move->job, &j);
+	if (publish(move, &j) == -1)
+		refused(move, errno);
+}
+
+static void
 on_retained(void *arg, enum bk_status status,
     const struct bk_hub_response *response)
 {
 	struct bk_dead_move *move = arg;
+
+	(void)response;
+	move->lacks_keeper = false;
+	if (status != BK_OK)
+		rejected(move, status, "subscribe");
+	else
+		publish_if_assigned(move);
+}
+
+static void
+on_checked(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct bk_dead_move *move = arg;
 	const struct bk_dead_letters *d = move->letters;
-	struct bk_dead_job j;
 
 	move->lacks_keeper =
 	    status == BK_OK && response != NULL && response->not_kept;
-	if (move->lacks_keeper)
-		bk_dead_report_no_keeper(move->letters);
-	if (!d->ops->may_proceed(move->job))
-		return;
-	d->ops->describe(move->job, &j);
-	if (status != BK_OK)
-		fail(move, status, bk_status_text(status));
-	else if (publish(move, &j) == -1)
+	if (status == BK_OK && (!move->lacks_keeper || d->is_passed_on))
+		publish_if_assigned(move);
+	else if (status != BK_OK && status != BK_ENOENTRY)
+		rejected(move, status, "publish");
+	else if (bk_hub_retain(d->hub, bk_text_bytes(d->topic),
+		     bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER), on_retained,
+		     move) == -1)
 		refused(move, errno);
 }
 
@@ -522,8 +559,8 @@ bk_dead_letter_move(struct bk_dead_letters *d, struct bk_dead_move *move,
 	if (stays(d, j.source, j.message))
 		d->ops->done(job);
 	else if (d->ops->may_proceed(job) &&
-	    bk_hub_retain(d->hub, bk_text_bytes(d->topic),
-		bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER), on_retained,
+	    bk_hub_check_retained(d->hub, bk_text_bytes(d->topic),
+		bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER), on_checked,
 		move) == -1)
 		refused(move, errno);
 }

@@ -4,9 +4,8 @@
 
 #include "client/hub/hub.h"
 #include "env/log_ratelimit.h"
+#include "wire/hedwig/hedwig_consumer.h"
 
-/* The subscription that retains the dead letters. */
-#define BK_DEAD_LETTER_SUBSCRIBER "dead-letter"
 #define BK_DEAD_REASON_MAX 200 /* the most bytes in a reason */
 
 /* A failed job, as its consumer describes it. */
@@ -50,7 +49,7 @@ struct bk_dead_letter_ops {
 struct bk_dead_move {
 	struct bk_dead_letters *letters;
 	void *job;
-	bool lacks_keeper;   /* The topic lacks BK_DEAD_LETTER_SUBSCRIBER. */
+	bool lacks_keeper;   /* See bk_dead_letters.is_passed_on. */
 	size_t lost_headers; /* The dead letter has no space for them. */
 };
 
@@ -62,6 +61,8 @@ struct bk_dead_letters {
 	const char *subscriber;      /* NULL for a temporary subscription */
 	const char *const *patterns; /* the patterns that the consumer reads */
 	size_t npatterns;
+	/* Do not create BK_DEAD_LETTER_SUBSCRIBER if the topic retains messages anyway. */
+	bool is_passed_on;
 	struct bk_keyring *keyring; /* NULL without encryption */
 	/* For the commands that warnings suggest: the file of `keyring`, and the start of a
 	 * command line of hub-sub. If that is empty, they suggest none. */
@@ -69,7 +70,7 @@ struct bk_dead_letters {
 	struct bk_bytes command;
 
 	uint64_t moved; /* the number of dead letters stored */
-	bool loop_reported, foreign_reported, keeper_reported;
+	bool loop_reported, foreign_reported;
 	struct bk_log_ratelimit errors, echoes, rests;
 };
 

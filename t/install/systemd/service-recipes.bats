@@ -63,9 +63,25 @@ load ../../lib/shell/machine
 	chmod 666 machines/shared/{root,alice}
 	install -m 666 /dev/null machines/shared/days
 	soon_prints 0 'test -s /mnt/root -a -s /mnt/alice; sort -u /mnt/{root,alice}'
-	soon_prints '' 'diff <(sort -u /mnt/days | tr -d "\n") /var/lib/hub-sub-reports/done'
+	soon_prints '' 'diff <(sort -u /mnt/days) /var/lib/hub-sub-reports/done'
 	soon_prints 0 'hub-sub -s reports --lag reports'
-	root 'diff <(sort -u /mnt/days | tr -d "\n") /var/lib/hub-sub-reports/done'
+	root 'diff <(sort -u /mnt/days) /var/lib/hub-sub-reports/done'
+}
+
+@test "A reminder: the service runs as an ordinary user, and its mail is delivered" {
+	PACKAGES=$(awk '$1 == "machine" { print $2 }' "$top/.ci/packages" | xargs) boot_cluster
+	display hub-sub.1 'Running as a service' | sed s/=ann/=alice/ >settings
+	root 'install -D -m 644 /dev/stdin \
+	    /etc/systemd/system/hub-sub@mailer.service.d/override.conf' <settings
+	display bk-recipes.7 'A reminder' 4 | sed s/ann@example.org/alice/ |
+	    root 'cat >/etc/bk/sub-mailer.env'
+	root 'systemctl enable --now hub-sub@mailer; hub-pub -m "Invoice 17" reminders'
+	soon_prints $'Subject: Reminder\nInvoice 17' 'grep -e ^Subject -e ^Invoice /var/mail/alice'
+	prints alice 'stat -c %U "/proc/$(systemctl show -P MainPID hub-sub@mailer)"'
+	soon_prints 0 'hub-sub -s mailer --lag reminders'
+	# The manual must reset every setting of the sandbox.
+	diff <(sed -n '/^NoNewPrivileges/,/^$/s/^\([A-Za-z]*\)=.*/\1/p' \
+	    "$top/hub-sub/etc/hub-sub@.service") <(sed -n '/^NoNewPrivileges/,$s/=.*//p' settings)
 }
 
 @test "Receive syslog: the unit receives on port 514" {

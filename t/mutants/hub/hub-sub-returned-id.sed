@@ -3,4 +3,4 @@
 # test: t/system/hub-sub/unacknowledged.bats
 # case: a message is not acknowledged unless it is synced, read or processed
 # expect: [ "$(hub-sub -s y -c 1 --drain t)" = 1 ]
-/^output_acknowledge_complete/,/^}/s/if (o->ack != ACK_FD)/if (true)/
+/^output_acknowledge_complete/,/^}/s/if (o->ack == ACK_FD || /if (/

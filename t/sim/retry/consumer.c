@@ -218,10 +218,11 @@ output_has_paused(const struct destination *d, struct topic *t)
 }
 
 void
-output_take_back(struct destination *d,
+output_take_back(struct destination *d, bool recalls,
     bool (*on_message)(struct topic *t, uint64_t id))
 {
 	(void)d;
+	(void)recalls;
 	(void)on_message;
 	abort();
 }

@@ -42,6 +42,15 @@ backlogs_are() {
 	wait_until 60 backlogs_are '[.age[] | select(. == 0)] == []'
 }
 
+@test "status counts dead letters even if a hundred backlogs are larger" {
+	minimal_region
+	seq 101 | xargs -P 4 -I {} hub-sub -s {} -c 0 t
+	hub-sub -s dead-letter -c 0 dead
+	seq 1000 | hub-pub t
+	hub-pub -m x dead
+	[[ $(bk-ledger status) = *'; dead letters: 1;'* ]]
+}
+
 # bats test_tags=quick
 @test "status names the backlog with the most bytes, not the most messages" {
 	minimal_region

@@ -102,7 +102,9 @@ read_late() {
 	perl -e 'printf "%099d\n", $_ for 1 .. 400000' >input
 	hub-sub -s x -c 0 t
 	hub-pub t input
-	hub-sub -s x t | head -c 30000000 >output || [ $? = 141 ]
+	has_consumed() { [ "$(hub-sub -s x --lag t)" = 100000 ]; }
+	hub-sub -s x t | { head -c 30000000 >output && wait_until 60 has_consumed; } ||
+	    [ $? = 141 ]
 	hub-sub -s x -c 100000 t >>output
 	cmp output input
 }

@@ -54,7 +54,7 @@ receives_rest() {
 }
 
 # This command logs its message and runs until the file "go" exists.
-gated=(sh -c 'cat >>ran; until [ -e go ]; do sleep 0.02; done')
+gated=(sh -c 'printf %s "$(cat)" >>ran; until [ -e go ]; do sleep 0.02; done')
 
 @test "messages left unread in a closed Unix socket are not acknowledged" {
 	minimal_region
@@ -260,33 +260,27 @@ connect_tcp() {
 @test "a message stays unacknowledged until its dead letter is sure to be retained" {
 	cluster
 	printf '127.0.0.1:%s plain\n' "${port[@]}" >peers
-	echo '* plain subscribe=t publish=*' >>peers
+	echo '* plain subscribe=t publish=t publish=dead' >>peers
 	bk-bookied --keygen key
 	start_hub h1 --key-file key --peers-file peers --listen "unix:$dir/admin"
 	export HUB=tcp://127.0.0.1:${port[h1]}
 	publish_backlog 1
 	run -65 sub -s x --once --dead-letter dead t -- sh -c 'exit 65'
-	[[ $output == *'dead: permission denied; message '*' stays unacknowledged'* ]]
+	[[ $output == *"lacks the right 'subscribe'; message "*' stays unacknowledged'* ]]
 	lag_is 1
 
-	# An existing subscription is enough, and no second one is created.
+	# Neither another subscription nor a retention policy keeps a letter for good.
 	sub --hub "unix:$dir/admin" -s y -c 0 dead
+	hub-pub --hub "unix:$dir/admin" --keep 30d dead
+	BK_LOSSY=1 run -65 sub -s x --once --dead-letter dead t -- sh -c 'exit 65'
+	[[ $output == *"lacks the right 'subscribe'"* ]]
+	run -65 sub -s x --once --dead-letter forbidden t -- sh -c 'exit 65'
+	[[ $output == *"lacks the right 'publish'"* ]]
+	lag_is 1
+
+	# The worker needs no right to subscribe once the subscription exists.
+	sub --hub "unix:$dir/admin" -s dead-letter -c 0 dead
 	sub -s x -c 1 --dead-letter dead t -- sh -c 'exit 65'
 	lag_is 0
-
-	# A retention policy is enough for a client that may not subscribe.
-	hub-pub --hub "unix:$dir/admin" --keep 30d kept
-	hub-pub -m 2 t
-	sub -s x -c 1 --dead-letter kept t -- sh -c 'exit 65' 2>log
-	lag_is 0
-
-	HUB=unix:$dir/admin
-	[ "$(sub --peek kept)" = 2 ]
-	[ "$(sub -s y --peek dead)" = 1 ]
-	run -66 sub -s dead-letter --lag dead
-
-	# The subscription that the warning advises makes --requeue work.
-	bash -c "$(sed -n 's/.*, run: //p' log)"
-	sub --requeue all kept
-	lag_is 1
+	[ "$(sub --hub "unix:$dir/admin" -s dead-letter --peek dead)" = 1 ]
 }

@@ -170,7 +170,7 @@ confirmation without a terminal; use -y to confirm" ]
 	wait_until 60 grep -q 'sh: Too many open files' sub.log
 	prlimit --pid "${pid[sub]}" --nofile=1024
 	wait_until 60 eval '[ "$(sub -s x --lag t)" = 0 ]'
-	[ "$(cat ran.* | wc -c)" -eq 4 ]
+	[ "$(cat ran.* | wc -l)" -eq 4 ]
 	[ "$(grep -c 'Too many open files' sub.log)" -eq 1 ]
 }
 

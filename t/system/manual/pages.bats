@@ -323,7 +323,7 @@ run_until() {
 	seq 1 8 | hub-pub docs
 	run_block hub-sub.1 4
 	[ "$output" = 3 ]
-	printf '#!/bin/sh\ncat >>charged\necho >>charged\n' >charge
+	printf '#!/bin/sh\ncat >>charged\n' >charge
 	chmod +x charge
 	seq 1 3 >all
 	run_until 1 cmp -s charged all
@@ -355,7 +355,7 @@ run_until() {
 	# Repeating the command repeats no dead letter.
 	run -73 bash -e script
 	run_queue_example 'Running dead letters separately' 1
-	[ "$output" = 13 ]
+	[ "${lines[*]}" = '1 3' ]
 	[ "$(hub-sub -s dead-letter --peek orders.failed)" = 2 ]
 	[ "$(hub-sub -s dead-letter --lag orders.dead)" = 0 ]
 	hub-pub -m 4 orders.dead

@@ -150,7 +150,7 @@ prints_both_files() {
 	chmod +x charge
 	readme_block 3 | commands | sed '/>charge/d; s/ garbage//' >script
 	bash -e script
-	[ "$(cat tried)" = '{"id":1}{"id":1}{"id":1}{"id":1}' ]
+	[ "$(paste -s -d ' ' tried)" = '{"id":1} {"id":1} {"id":1} {"id":1}' ]
 	[ "$(hub-sub -s billing --peek orders)" = '{"id":1}' ]
 	[ "$(hub-pub --list -o %s orders)" = '{"id":2}' ]
 }

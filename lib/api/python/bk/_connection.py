@@ -180,7 +180,8 @@ class Connection(Handle):
 
         Worker.run() runs up to `concurrency` handlers at once. The worker holds up to
         `window` jobs, by default as many. Besides those of subscribe(), the settings
-        are retry_for, max_tries, dead_letter, retry_delay, time_limit and per_topic.
+        are retry_for, max_tries, dead_letter, no_keep_dead, retry_delay, time_limit and
+        per_topic.
         """
         window = concurrency if window is None else window
         if not 1 <= index(concurrency) <= index(window):

@@ -4,6 +4,8 @@
  */
 #include "client/hub/hub_impl.h"
 
+#include "client/hub/hub_consumer.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -34,29 +36,19 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 	return (c);
 }
 
-/* Send the next request for bk_hub_retain(), if one is needed. If the previous
- * request found no subscription, create one. If it attached to a subscription
- * on a Java hub, close that subscription. Return false if nothing was sent;
- * *status is then the final result. */
+/* Apache's hubs ignore BK_SUB_QUIET and start delivering messages, so close such a
+ * subscription again. Return false if nothing was sent; *status is then the final result. */
 static bool
-continue_retain(struct bk_hub *h, const struct bk_hub_call *c,
+continue_quiet(struct bk_hub *h, const struct bk_hub_call *c,
     enum bk_status *status)
 {
-	struct bk_hub_request next = {
+	const struct bk_hub_request next = {
+	    .type = BK_HUB_REQ_CLOSE,
 	    .topic = c->other.request->topic,
 	    .subscriber = c->other.request->subscriber,
 	};
 
-	if (*status == BK_ENOENTRY &&
-	    c->other.request->type == BK_HUB_REQ_CHECK) {
-		next.type = BK_HUB_REQ_SUBSCRIBE;
-		next.mode = BK_HUB_CREATE_OR_ATTACH;
-		next.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
-	} else if (*status == BK_OK && h->region == BK_REGION_JAVA) {
-		/* Apache's hubs ignore BK_SUB_QUIET and start delivering
-		 * messages, so close the subscription again. */
-		next.type = BK_HUB_REQ_CLOSE;
-	} else {
+	if (*status != BK_OK || h->region != BK_REGION_JAVA) {
 		/* EHELD means that another client is using the subscription.
 		 * The subscription therefore exists, which is all that the
 		 * caller needs. */
@@ -79,7 +71,7 @@ bk_hub_other_done(struct bk_hub *h, struct bk_hub_call *c,
 
 	if ((c->other.request->type == BK_HUB_REQ_CHECK ||
 		c->other.request->type == BK_HUB_REQ_SUBSCRIBE) &&
-	    continue_retain(h, c, &status))
+	    continue_quiet(h, c, &status))
 		cb = NULL;
 	/* Outcomes wait for a hub however long that takes. */
 	if (c->other.request->outcomes.len > 0 &&
@@ -132,27 +124,40 @@ bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
-/* Start by sending a BK_HUB_REQ_CHECK. It asks whether any subscription already
- * makes the topic keep its messages. A hub that does not know this type checks
- * only for the subscription named `subscriber`. continue_retain() handles the
- * response. */
+static int
+send_quiet(struct bk_hub *h, struct bk_hub_request r, bk_hub_done_cb *cb,
+    void *arg)
+{
+	if (!bk_hub_names_fit(r.topic, r.subscriber)) {
+		errno = EMSGSIZE;
+		return (-1);
+	}
+	r.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
+	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
+}
+
+int
+bk_hub_check_retained(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
+{
+	return (send_quiet(h,
+	    (struct bk_hub_request){.type = BK_HUB_REQ_CHECK,
+		.topic = topic,
+		.subscriber = subscriber,
+		.mode = BK_HUB_ATTACH},
+	    cb, arg));
+}
+
 int
 bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg)
 {
-	const struct bk_hub_request r = {
-	    .type = BK_HUB_REQ_CHECK,
-	    .topic = topic,
-	    .subscriber = subscriber,
-	    .mode = BK_HUB_ATTACH,
-	    .sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET,
-	};
-
-	if (!bk_hub_names_fit(topic, subscriber)) {
-		errno = EMSGSIZE;
-		return (-1);
-	}
-	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
+	return (send_quiet(h,
+	    (struct bk_hub_request){.type = BK_HUB_REQ_SUBSCRIBE,
+		.topic = topic,
+		.subscriber = subscriber,
+		.mode = BK_HUB_CREATE_OR_ATTACH},
+	    cb, arg));
 }
 
 /* Return the request queue for the hub at `address`, or for any hub if

@@ -56,10 +56,11 @@ bk_hub_adapt_window(struct bk_hub_sub *s, size_t n)
 }
 
 void
-bk_hub_extend_window(struct bk_hub_sub *s, uint32_t n)
+bk_hub_extend_window(struct bk_hub_sub *s, uint32_t base, uint32_t n)
 {
 	bool has_grown = n > s->extension;
 
+	s->base_window = base;
 	s->extension = n;
 	if (has_grown && bk_hub_credit_window(s) != 0) {
 		s->consume_due = true;
@@ -70,11 +71,12 @@ bk_hub_extend_window(struct bk_hub_sub *s, uint32_t n)
 uint64_t
 bk_hub_credit_window(const struct bk_hub_sub *s)
 {
+	uint64_t in_flight =
+	    MIN(WINDOW_ROUND_TRIPS * bk_hub_rate_get(&s->rate), IN_FLIGHT_MAX);
+
 	if (!s->adapts_window || !bk_hub_link_has_features(s->route->link))
 		return (0);
-	return (s->extension +
-	    MIN(MAX(1, WINDOW_ROUND_TRIPS * bk_hub_rate_get(&s->rate)),
-		IN_FLIGHT_MAX));
+	return (s->extension + MAX(in_flight, MAX(s->base_window, 1)));
 }
 
 /* Return whether so many messages wait for the application that the hubs should

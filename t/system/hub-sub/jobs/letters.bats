@@ -169,25 +169,48 @@ follow_hint() {
 	lag_is 1
 }
 
-@test "a worker warns once if only other subscriptions keep its letters, and its command works" {
-	local topic
+# bats test_tags=quick
+@test "dead letters stay after an alert has seen them, and status counts them" {
 	minimal_region
-	for topic in dead $'it\'s\t$(touch bad) *' -dash; do
-		sub -s alert -c 0 --topics - <<<"$topic"
-		publish_backlog 3
-		reject_all -j 3 --dead-letter="$topic"
-		[ "$(grep -c 'no subscription named' log)" = 1 ]
-		run -66 sub -s dead-letter --lag --topics - <<<"$topic"
-		bash -c "$(sed -n 's/.*, run: //p' log)"
-		publish_backlog 1
-		reject_all --dead-letter="$topic"
-		run -1 grep 'no subscription named' log
-		sub -s alert --drain --topics - <<<"$topic"
-		sub --requeue all --topics - <<<"$topic"
-		[ "$(sub -s x --drain t | wc -l)" = 4 ]
-	done
-	[ ! -e bad ]
+	sub -s alert -c 0 dead
+	publish_backlog 3
+	reject_all -j 3
+	[ "$(sub -s alert --drain dead | wc -l)" = 3 ]
+	[ "$(dead_letters)" = 1,2,3 ]
+	[[ $(bk-ledger status --strict) = *'; dead letters: 3'* ]]
+	bk-ledger status -J | jq -e '.hubs.dead_letters == 3'
+	sub --requeue all dead
+	lag_is 3
+	bk-ledger status -J | jq -e '.hubs | has("dead_letters") | not'
+}
+
+@test "--no-keep-dead leaves dead letters to another subscription, if there is one" {
+	minimal_region
+	run -64 sub -s x --no-keep-dead t -- true
+	sub -s second -c 0 dead
 	publish_backlog 2
-	reject_all --dead-letter fresh
-	run -1 grep 'no subscription named' log
+	reject_all --no-keep-dead
+	run -1 grep -e --requeue log
+	run -66 sub -s dead-letter --lag dead
+	[ "$(sub -s second --drain dead | xargs)" = '1 2' ]
+	publish_backlog 1
+	reject_all --no-keep-dead --dead-letter unread
+	[ "$(dead_letters unread)" = 1 ]
+}
+
+@test "a library worker keeps its dead letters in the same way" {
+	minimal_region
+	sub -s alert -c 0 kept passed
+	publish_backlog 2
+	PYTHONPATH="$top/lib/api/python" LD_LIBRARY_PATH="$build/lib" BK_LOSSY=1 \
+	    timeout 60 python3 -B -c '
+import bk
+for topic in "kept", "passed":
+    with bk.connect().work("t", "x", dead_letter=topic,
+                           no_keep_dead=topic == "passed") as worker:
+        worker.take(30).reject("bad")'
+	lag_is 0
+	[ "$(dead_letters kept)" = 1 ]
+	run -66 sub -s dead-letter --lag passed
+	[ "$(sub -s alert --drain passed)" = 2 ]
 }

@@ -167,6 +167,6 @@ main(void)
 	/* The upper limits are those of bk-queues(7). */
 	test_crash(4096, 0, 10000, 10000 + 4096);
 	test_crash(30000, 0, 30000, 30000 + 30000);
-	test_crash(4096, UINT64_MAX, 750000, 1000000);
+	test_crash(4096, UINT64_MAX, 750000, 1750000);
 	return (tap_done());
 }

@@ -1,0 +1,86 @@
+"""pauses.py CHECK: pauses the topic c.t, which has 3000 messages, under a subscription."""
+
+import asyncio
+import logging
+import subprocess
+import sys
+import threading
+
+import bk
+import bk.aio
+
+noticed = threading.Event()
+
+
+class Notice(logging.Handler):
+    def emit(self, record: logging.LogRecord) -> None:
+        if "is paused" in record.getMessage():
+            noticed.set()
+
+
+def control(option: str) -> str:
+    return subprocess.check_output(["hub-sub", "-s", "x", option, "c.t"], text=True)
+
+
+def pause() -> None:
+    noticed.clear()
+    control("--pause")
+    assert noticed.wait(60)
+
+
+def expect(subscription: bk.Subscription, first: int, last: int) -> None:
+    for number, message in zip(range(first, last + 1), subscription, strict=False):
+        seen = message.topic, message.id, message.tries
+        assert seen == ("c.t", number, 1), seen
+        subscription.acknowledge(message)
+
+
+def expect_nothing(subscription: bk.Subscription) -> None:
+    try:
+        message = subscription.read(0.3)
+    except bk.AgainError:
+        return
+    raise AssertionError(f"message {message.id} arrives in the pause")
+
+
+def topic() -> None:
+    with bk.connect().subscribe("c.t", "x") as subscription:
+        for first, last in (1, 1), (2, 700), (701, 2999):
+            expect(subscription, first, last)
+            pause()
+            expect_nothing(subscription)
+            control("--resume")
+        expect(subscription, 3000, 3000)
+    assert control("--lag") == "0\n"
+
+
+def pattern() -> None:
+    connection = bk.connect()
+    with connection.subscribe("c.*", "x", pattern=True) as subscription:
+        expect(subscription, 1, 10)
+        pause()
+        connection.publish("c.u", b"other")
+        message = subscription.read(60)
+        assert message.topic == "c.u", f"message {message.id} arrives in the pause"
+        subscription.acknowledge(message)
+        expect_nothing(subscription)
+        assert control("--lag") == "2990\n", "a paused message is acknowledged"
+        control("--resume")
+        expect(subscription, 11, 3000)
+    assert control("--lag") == "0\n"
+
+
+async def aio() -> None:
+    connection = await bk.aio.connect()
+    async with await connection.subscribe("c.t", "x") as subscription:
+        assert (await anext(subscription)).id == 1
+        await asyncio.to_thread(pause)
+        second = asyncio.ensure_future(anext(subscription))
+        await asyncio.wait([second], timeout=0.3)
+        assert not second.done()
+        control("--resume")
+        assert (await second).id == 2
+
+
+logging.getLogger("bk").addHandler(Notice())
+{"topic": topic, "pattern": pattern, "aio": lambda: asyncio.run(aio())}[sys.argv[1]]()
