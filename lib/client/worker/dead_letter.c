@@ -438,6 +438,8 @@ publish(struct bk_dead_move *move, const struct bk_dead_job *j)
 	all = bk_buf_content(&header);
 	if (r == 0 && d->keyring != NULL)
 		r = bk_hub_encrypt(d->keyring, topic, all, &body);
+	/* The subscription may have been removed since it was checked. */
+	bk_hub_set_publish_flags(d->hub, BK_PUB_MUST_KEEP);
 	if (r == 0)
 		r = bk_hub_publish(d->hub, topic, body, all, move);
 	bk_buf_fini(&header);

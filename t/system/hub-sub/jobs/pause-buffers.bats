@@ -4,7 +4,7 @@
 # files: in memory
 # limit: 300 s
 
-# shellcheck disable=SC2016,SC2154 # inner shells; variables of common.bash
+# shellcheck disable=SC2016,SC2034,SC2154 # inner shells; variables of common.bash
 load ../../../lib/shell/common
 load ../../../lib/shell/acceptance
 load ../../../lib/shell/subs

@@ -1,21 +1,16 @@
-"""pauses.py CHECK: pauses the topic c.t, which has 3000 messages, under a subscription."""
+"""pauses.py CHECK: pauses the topic c.t, with 3000 messages, under a subscription."""
 
 import asyncio
 import logging
 import subprocess
 import sys
-import threading
+import time
+from pathlib import Path
 
 import bk
 import bk.aio
 
-noticed = threading.Event()
-
-
-class Notice(logging.Handler):
-    def emit(self, record: logging.LogRecord) -> None:
-        if "is paused" in record.getMessage():
-            noticed.set()
+LOG = Path("warnings")
 
 
 def control(option: str) -> str:
@@ -23,9 +18,11 @@ def control(option: str) -> str:
 
 
 def pause() -> None:
-    noticed.clear()
+    """Pause the topic, and wait until the library has noticed it."""
+    earlier = LOG.read_text().count("is paused")
     control("--pause")
-    assert noticed.wait(60)
+    while LOG.read_text().count("is paused") == earlier:
+        time.sleep(0.01)
 
 
 def expect(subscription: bk.Subscription, first: int, last: int) -> None:
@@ -44,7 +41,8 @@ def expect_nothing(subscription: bk.Subscription) -> None:
 
 
 def topic() -> None:
-    with bk.connect().subscribe("c.t", "x") as subscription:
+    connection = bk.connect()
+    with connection.subscribe("c.t", "x") as subscription:
         for first, last in (1, 1), (2, 700), (701, 2999):
             expect(subscription, first, last)
             pause()
@@ -82,5 +80,5 @@ async def aio() -> None:
         assert (await second).id == 2
 
 
-logging.getLogger("bk").addHandler(Notice())
+logging.getLogger("bk").addHandler(logging.FileHandler(LOG))
 {"topic": topic, "pattern": pattern, "aio": lambda: asyncio.run(aio())}[sys.argv[1]]()
