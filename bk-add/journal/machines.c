@@ -100,7 +100,7 @@ machines_check(const struct outline *o, struct journalctl *c, const char *log)
 	bk_log(BK_LOG_ERROR,
 	    "%s: not starting this log, because several machines are writing to the "
 	    "journal, and their late entries would be skipped; ship each machine's files "
-	    "to its own log, with -- --file=PATTERN",
+	    "to its own log, with -- --file=PATTERN or -- _MACHINE_ID=ID",
 	    log);
 	c->exit = EX_USAGE;
 	return (BK_ESYS);

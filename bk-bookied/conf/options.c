@@ -17,7 +17,7 @@
 
 static const char *const examples[] = {
     "bk-bookied --local 3",
-    "bk-bookied --cluster zk://zk1/ledgers --data /srv/bk",
+    "bk-bookied --cluster zk://zk1/ledgers --listen 3181 --data /srv/bk",
     "bk-bookied -C /etc/bk/config --journal /nvme/bk --data /srv/bk",
     NULL,
 };

@@ -21,7 +21,7 @@
 
 #define SAVE_INTERVAL (250 * BK_MS)
 #define SIGNAL_GRACE (2 * BK_SECOND)
-#define STALL_LIMIT (5 * BK_SECOND)
+#define STALL_LIMIT (20 * BK_SECOND)
 #define POLL_MAX (100 * BK_MS)
 /* The queue of cursor positions is pruned after every this many additions.
  * Pruning removes the positions of entries that the consumer has already
@@ -191,8 +191,8 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 		} else if (stalled) {
 			bk_log(BK_LOG_ERROR,
 			    "%s: standard output is not being read, so cursor "
-			    "%s stays before the unread entries; read the "
-			    "output while bk-read runs, or send it to a file",
+			    "%s stays before the unread entries; send the "
+			    "output to a file, or read it without long pauses",
 			    source, run->o->cursor);
 			run_record_status(run, EX_TEMPFAIL);
 			break;

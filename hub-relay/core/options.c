@@ -11,7 +11,7 @@
 #include <string.h>
 
 static const char *const examples[] = {
-    "hub-relay --cluster zk://zk1/ledgers",
+    "hub-relay --cluster zk://zk1/ledgers --listen 4080",
     "hub-relay -C /etc/bk/config --region ams --listen 4080",
     "hub-relay --list retention orders",
     NULL,

@@ -330,6 +330,7 @@ refuses_each_line() {
 	[[ $output = *'--since=1h: add -y'* ]]
 
 	put /etc/bk/sub-a.env 'OPTIONS=--since 1h --yes'
+	put /etc/bk/sub-c.env 'OPTIONS=-n +0'
 	put /etc/bk/sub-b.env 'OPTIONS=--where k=v --bound 5' 'COMMAND=head -n 1'
 	put $units/own.service 'ExecStart=/usr/bin/hub-sub -ys x -n 1 t' \
 	    'ExecStartPre=/usr/bin/hub-sub -n 1 t' 'ExecStop=/usr/bin/hub-sub -s x --peek -n 1 t'
@@ -338,6 +339,7 @@ refuses_each_line() {
 
 @test "a worker whose command forwards the exact bytes needs an option for framing" {
 	put /etc/bk/sub-a.env 'COMMAND=curl --data-binary @- localhost'
+	put /etc/bk/sub-c.env 'COMMAND=curl --data-binary @/etc/x.json localhost'
 	put /etc/bk/sub-b.env 'COMMAND=hub-pub -w copy' 'OPTIONS=--raw'
 	put_script /etc/cron.daily/jobs <<-'END'
 		hub-sub -s x t -- sh -c 'date; bk-add --whole log'
@@ -383,6 +385,11 @@ refuses_each_line() {
 	put /etc/bk/config 'bk-add.key-file key' 'hub-relay.peers-file peers'
 	refuses /etc/bk/config:1
 	put /etc/bk/config 'bk-add.key-file key' 'peers-file peers'
+	accepts
+	put /etc/bk/config 'bk-bookied.key-file key' 'bk-bookied@3182.peers-file peers'
+	accepts
+	put /etc/bk/config 'bk-ship.key-file key'
+	put /etc/bk/add-app.env 'OPTIONS=--peers-file peers'
 	accepts
 }
 

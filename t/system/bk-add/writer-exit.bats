@@ -374,6 +374,7 @@ pause_rollover() {
 	printf unended >target
 	run -66 bk-add --unacked symlink t <<<next
 	[ "$(cat target)" = $'unended\nnext' ]
+	[[ $output = *'is a symbolic link; appending to it'* ]]
 	[ -L symlink ]
 }
 

@@ -29,6 +29,7 @@ class Appender(Handle):
         super().__init__()
         self._destination = destination
         self._failed_appends: list[int] = []  # Their callers know these outcomes.
+        self._failed_wait = 0  # wait() has raised an error for this ticket.
         self._is_reported = False
 
     def append(self, data: bytes | bytearray | memoryview, *,
@@ -74,8 +75,13 @@ class Appender(Handle):
     def wait(self, ticket: int, timeout: float | None = None) -> Position:
         """Wait until the entry with this ticket, and so each earlier one, is durable."""
         at, ticket = CPosition(), encode_number(ticket)
-        self._poll(lambda ms: libbk.bk_wait(self._pointer, ticket, ms, byref(at)),
-                   deadline_after(timeout))
+        try:
+            self._poll(lambda ms: libbk.bk_wait(self._pointer, ticket, ms, byref(at)),
+                       deadline_after(timeout))
+        except Error as error:
+            if not isinstance(error, AgainError | InvalidError):
+                self._failed_wait = max(self._failed_wait, ticket)
+            raise
         return Position(at.ledger, at.entry)
 
     def flush(self, timeout: float | None = None) -> None:
@@ -111,7 +117,7 @@ class Appender(Handle):
                    f"{'entry' if count == 1 else 'entries'} that may not be stored: "
                    f"{cause.removeprefix(self._destination + ': ')}")
             self._is_reported = True
-            return True
+            return submitted > self._failed_wait
 
 
 class LedgerAppender(Appender):

@@ -187,7 +187,7 @@ class Handle:
         return True
 
     def _report_abandoned(self) -> bool:
-        """Report the submitted entries that are not durable, if any are unreported."""
+        """Report the entries that are not durable. Return whether no error has."""
         return False
 
     def _report_failed_close(self, error: Error) -> None:

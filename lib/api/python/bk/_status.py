@@ -33,4 +33,5 @@ class FailingStream:
 
 def fail_exit() -> None:
     if not isinstance(sys.stderr, FailingStream):
-        sys.stderr = FailingStream(sys.stderr)
+        stream: Any = FailingStream(sys.stderr)
+        sys.stderr = stream

@@ -145,6 +145,8 @@ def abandon(way: str) -> None:
     with contextlib.suppress(bk.Error):
         if way == "close":
             appenders[way].close()
+        elif way == "flush":
+            appenders[way].flush()
         elif way == "block":
             with appenders[way] as log:
                 log.flush()
