@@ -66,7 +66,8 @@ admitted_name() {
 # machine's host name, 1 if it cannot, and 2 if the cluster does not respond.
 find_own_logs() {
 	local names
-	names=$(timeout 60 /usr/local/bin/bk-ledger list --names "$@" 2>/dev/null) || return 2
+	names=$(timeout 60 /usr/local/bin/bk-ledger list --names "$@" 2>/dev/null | cut -f 1) ||
+	    return 2
 	host=$HOSTNAME awk 'BEGIN { host = flat = ENVIRON["host"]; gsub(/\./, "_", flat) }
 	    sub(/^[^.]+\./, "") && ($0 == host || index($0, flat ".") == 1) { found = 1 }
 	    END { exit !found }' <<<"$names"
@@ -132,15 +133,17 @@ list_uncovered_units() {
 	done
 }
 
+# A hub that names a missing right has accepted the key.
 test_servers() {
-	local bookies
-	ledger cluster >/dev/null || die 69 'the key is installed, but the gate did not accept it'
-	bookies=$(ledger bookies -o '%s %a\n')
-	if ! grep -q '^up ' <<<"$bookies" || grep '^silent ' <<<"$bookies" >&2; then
-		die 69 'the key is installed, but a bookie did not respond'
+	local output
+	output=$(ledger bookies -o '%s %a\n' 2>&1) ||
+	    die 69 "the key is installed, but the gate cannot be used:"$'\n'"$output"
+	if ! grep -q '^up ' <<<"$output" || grep -qE '^(silent|bk-ledger:) ' <<<"$output"; then
+		die 69 "the key is installed, but a bookie cannot be used:"$'\n'"$output"
 	fi
-	/usr/local/bin/hub-pub -C /etc/bk/config -n -m test test >/dev/null ||
-	    die 69 'the key is installed, but no hub responded'
+	output=$(timeout 30 /usr/local/bin/hub-sub -C /etc/bk/config --list 2>&1 >/dev/null) ||
+	    [[ $output = *'needs the right'* ]] ||
+	    die 69 "the key is installed, but no hub can be used:"$'\n'"$output"
 }
 
 # import_admitted [--force]: installs the output of "bk-server admit" from $new.
