@@ -72,7 +72,6 @@ static const struct command commands[] = {
 
 static const char *const examples[] = {
     "bk-ledger show numbers",
-    "bk-ledger delete -y 12",
     NULL,
 };
 

@@ -45,6 +45,48 @@ standard_stream(const char *path)
 {
 	struct stat st, stream;
 
+	if (stat(path, &st) == -1 || !S_ISREG(st.st_mode))
+		return (-1);
+	for (int fd = STDERR_FILENO; fd >= STDOUT_FILENO; fd--)
+		if (fstat(fd, &stream) == 0 && stream.st_dev == st.st_dev &&
+		    stream.st_ino == st.st_ino)
+			return (fd);
+	return (-1);
+}
+
+/* A standard stream must share its file offset, or its later output would
+ * overwrite the entries. */
+static int
+open_file(const char *path)
+{
+	int stream = standard_stream(path);
+
+	if (stream != -1 && lseek(stream, 0, SEEK_END) != -1)
+		return (fcntl(stream, F_DUPFD_CLOEXEC, 0));
+	return (open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
+}
+
+/* Like rename(), but fail with EEXIST if `to` exists. */
+static int
+rename_to_new(const char *from, const char *to)
+{
+	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
+		return (0);
+	/* NFS does not support the flag. */
+	if (errno != EINVAL || link(from, to) == -1)
+		return (-1);
+	return (unlink(from));
+}
+
+/* If `path` is a non-empty regular file, rename it to the first free PATH.N. */
+static void
+set_aside(const char *path)
+{
+	char name[PATH_MAX + 16];
+	struct stat st;
+	unsigned n = 0;
+	int result;
+
 	if (lstat(path, &st) == -1 || !S_ISREG(st.st_mode) || st.st_size == 0)
 		return;
 	do
@@ -83,9 +125,9 @@ reopen(struct bk_unacked *u)
 static void
 warn_if_linked(const char *path)
 {
-	struct stat link, st;
+	struct stat st;
 
-	if (lstat(path, &link) == 0 && S_ISLNK(link.st_mode) &&
+	if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode) &&
 	    stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0 &&
 	    standard_stream(path) == -1)
 		bk_log(BK_LOG_WARNING,
