@@ -32,8 +32,9 @@ teardown_file() {
 }
 
 # t/install/systemd/systemd.bats runs the example for the services, and server.bats the last one.
+# The example for one log server runs in single-server.bats.
 @test "each example in the README has a test" {
-	[ "$(grep -c '^```.' "$top/README")" -eq 7 ]
+	[ "$(grep -c '^```.' "$top/README")" -eq 8 ]
 }
 
 @test "the README has at most 130 lines, and runs bk-add in the first 12" {
