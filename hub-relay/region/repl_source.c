@@ -191,7 +191,6 @@ repl_source_resume(struct repl_source *f)
 static void
 send_gap(struct repl_source *f)
 {
-	flush_items(f, false);
 	repl_source_send(f, &(struct region_msg){.more = true});
 }
 
@@ -203,6 +202,7 @@ report_gap(struct repl_source *f)
 	    "they were replicated; that region will not receive their "
 	    "messages",
 	    f->remote->name, claim_shard(f->rp->claim));
+	flush_items(f, false);
 	send_gap(f);
 }
 

@@ -120,14 +120,14 @@ ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
 	queue
 	hub-pub --delay 1d -m kept u
 	for signal in KILL TERM; do
-		hub-pub -q --delay 1d -m deleted t
+		hub-pub --lossy --delay 1d -m deleted t
 		hub-relay --delete -y t
 		has_metric delayed_messages 1
 		stop h1 $signal
 		start_hub h1
 		has_metric delayed_messages 1
 	done
-	[ "$(hub-pub -q --delay 1d -o %i -m new t)" = 4 ]
+	[ "$(hub-pub --lossy --delay 1d -o %i -m new t)" = 4 ]
 	[ "$(waiting t) $(waiting u)" = 'new kept' ]
 }
 

@@ -156,7 +156,7 @@ answer() {
 	hub-sub -s x -y --unsubscribe t1
 	hub-sub -s y -y --unsubscribe t1
 	for i in {1..4}; do
-		seq -f '%01000g' 1200 | hub-pub t1
+		seq -f '%01000g' 1200 | hub-pub --lossy t1
 		hub-pub "new$i" --keep 1d
 		hub-pub "new$i" -m "$i"
 	done

@@ -71,6 +71,7 @@ test_time_limit(struct rig *r)
 	struct client *here = rig_connect(r), *c = rig_connect(r);
 	struct remote *remote = LIST_FIRST(&remotes.all);
 	struct region_msg who = us(), pos;
+	struct rig_frame *f;
 
 	tap_case(
 	    "messages are retained for a remote region for a limited time");
@@ -88,6 +89,8 @@ test_time_limit(struct rig *r)
 	(void)publish_to(here, "a", "4");
 	who.epoch = 4;
 	ok(is_followed(c, 1, &who, &pos), "FOLLOW is accepted afterwards");
+	ok(next(c, &pos, &f) && pos.more, "the region is told of the loss");
+	free(f);
 	want(c, 1, "a", 0, 1);
 	is_int(count(c, &pos), 1,
 	    "only the message published since then arrives");
