@@ -120,6 +120,9 @@ void gate_calls_cancel(struct gate_client *c);
 
 /* Functions in sessions.c. */
 
+/* Delete the nodes that an earlier gate's sessions may have left. Return 0, or -1 when out
+ * of memory. */
+int gate_sessions_init(struct gate *gate);
 /* Give the client the session of `ticket`, or a new one. Return BK_OK, BK_ENOMEM, or
  * BK_ETOOMANY if its key has too many. */
 enum bk_status gate_session_attach(struct gate_client *c,

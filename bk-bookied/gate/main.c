@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <signal.h>
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -209,9 +208,6 @@ serve(struct daemon *d)
 		trust, "gate", host, getenv("STATE_DIRECTORY"));
 	if (d->admission == NULL)
 		return (EX_OSERR);
-	/* After a restore, the gate's own session may have an earlier id again. */
-	gate->serial = randombytes_random();
-	gate_sessions_check_host(gate);
 	for (size_t i = 0; i < NSIGNALS; i++)
 		if ((d->signals[i] = bk_signal_new(loop, signal_numbers[i],
 			 on_signal, d)) == NULL)
@@ -220,6 +216,7 @@ serve(struct daemon *d)
 	if ((d->web == NULL && errno != 0) ||
 	    (d->tick = bk_timer_new(loop, on_tick, d)) == NULL ||
 	    (gate->rules = rules_new(gate->runtime)) == NULL ||
+	    gate_sessions_init(gate) == -1 || gate_clients_init(gate, trust) == -1 ||
 	    gate_clients_init(gate, trust) == -1 ||
 	    bk_conn_set_listen(&gate->conns, &d->sockets) == -1)
 		return (fail(EX_OSERR, strerror(errno)));

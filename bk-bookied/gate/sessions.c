@@ -173,6 +173,21 @@ gate_sessions_check_host(struct gate *gate)
 	visit(gate, end_if_live);
 }
 
+int
+gate_sessions_init(struct gate *gate)
+{
+	struct bk_meta_call *call = bk_meta_call_new(BK_META_CALL_END_GUEST,
+	    "/", (struct bk_bytes){NULL, 0}, bk_meta_ignore, NULL);
+
+	if (call == NULL)
+		return (-1);
+	bk_meta_queue_submit(gate->runtime->meta, call);
+	gate->host = bk_meta_session(gate->runtime->meta);
+	/* After a restore, the gate's own session may have an earlier id again. */
+	gate->serial = randombytes_random();
+	return (0);
+}
+
 static void
 age(struct gate_session *s)
 {

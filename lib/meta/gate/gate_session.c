@@ -14,7 +14,7 @@
 #include <sys/param.h>
 
 #define DEFAULT_TIMEOUT (10 * BK_SECOND)
-#define OUTAGE_TICK (50 * BK_MS)
+#define OUTAGE_TICK (250 * BK_MS)
 /* The bounds of the time that an attempt may pass without a response. It doubles with
  * each attempt that times out. */
 #define ATTEMPT_MIN (4 * BK_SECOND)
@@ -336,7 +336,10 @@ tick(void *arg)
 		bk_timer_set(m->tick, m->timeout / 7);
 		check_connection(m, now);
 	} else {
-		bk_timer_set(m->tick, OUTAGE_TICK);
+		int64_t pause = m->dialer.due - now;
+
+		bk_timer_set(m->tick,
+		    pause > 0 ? MIN(pause, OUTAGE_TICK) : OUTAGE_TICK);
 		check_attempt(m, now);
 		if (!m->q.closed)
 			report_outage(m, now);

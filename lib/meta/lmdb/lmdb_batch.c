@@ -114,6 +114,9 @@ apply(struct bk_lmdb_txn *tx, struct bk_meta_call *call, uint64_t session,
 	uint64_t guest = call->guest;
 	enum bk_status status;
 
+	if (call->kind == BK_META_CALL_END_GUEST && guest == 0)
+		return (bk_lmdb_ephemerals_delete(tx, bk_lmdb_guest_id(0, 0),
+		    UINT64_MAX));
 	if (call->kind == BK_META_CALL_END_GUEST)
 		return (bk_lmdb_ephemerals_delete(tx, guest, guest));
 	/* A guest ends with the session of its host. */

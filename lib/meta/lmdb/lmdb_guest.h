@@ -3,7 +3,8 @@
  *
  * Such a guest session has neither a record nor a file. It is only the owner of
  * ephemeral nodes. Its id contains that of the gate's own session, the host, so
- * whatever ends the host also deletes the nodes of its guests.
+ * whatever ends the host also deletes the nodes of its guests. For
+ * BK_META_CALL_END_GUEST, the id 0 stands for all guests.
  */
 #ifndef BK_LMDB_GUEST_H
 #define BK_LMDB_GUEST_H

@@ -1,6 +1,7 @@
 /* meta_gate.c - tests of the sessions and limits of a real gate, and of its backend. */
 #include "loop/conn/dialer.h"
 #include "meta/gate/gate_wire.h"
+#include "meta/lmdb/lmdb_guest.h"
 #include "meta/store/meta_queue.h"
 #include "t/lib/gate_process.h"
 #include "t/lib/meta_client.h"
@@ -74,7 +75,9 @@ static bool
 await_news(struct raw *r)
 {
 	r->has_news = r->has_ended;
-	return (meta_await(&local, &r->has_news) && !r->has_ended);
+	return (bk_loop_run_until(loop, &r->has_news,
+		    bk_clock_now() + META_LIMIT) &&
+	    !r->has_ended);
 }
 
 static void
@@ -254,6 +257,68 @@ test_restart(int signo)
 }
 
 static void
+test_leftovers(void)
+{
+	struct bk_meta_call *call = bk_meta_call_new(BK_META_CALL_CREATE,
+	    "/left", meta_bytes(""), bk_meta_ignore, NULL);
+
+	tap_case("a gate deletes the locks that an earlier one has left");
+	call->node = BK_NODE_EPHEMERAL;
+	call->guest = bk_lmdb_guest_id(bk_meta_session(local.meta), 1);
+	bk_meta_queue_submit(local.meta, call);
+	is_int(meta_create(&local, "/own", "", BK_NODE_EPHEMERAL), BK_OK,
+	    "take a local lock");
+	gate_process_stop(&gate, SIGTERM);
+	is_int(meta_exists(&local, "/left", BK_NO_WATCH), BK_OK,
+	    "a guest's lock remains");
+	gate_process_start(&gate);
+	ok(meta_await_node(&local, "/left", false), "the next gate deletes it");
+	is_int(meta_exists(&local, "/own", BK_NO_WATCH), BK_OK,
+	    "the local lock stays");
+}
+
+/* Each connection sends most of a large frame. */
+static void
+test_buffers(void)
+{
+	enum { N = 40, SIZE = 1000000 };
+	struct raw *r = calloc(N, sizeof(*r));
+	struct bk_trust *trust;
+	struct meta_client c;
+	bool is_refused = false;
+
+	tap_case("one key cannot fill the gate's memory");
+	gate_process_fini(&gate);
+	gate_process_init(&gate, "own");
+	trust = gate_process_trust("limited");
+	for (size_t i = 0; i < N; i++) {
+		struct bk_buf *out;
+
+		raw_open(&r[i], trust, 600, NULL);
+		out = bk_conn_out(r[i].dialer.conn);
+		(void)bk_buf_put_u32(out, SIZE + 1);
+		memset(bk_buf_reserve(out, SIZE), 0, SIZE);
+		bk_buf_commit(out, SIZE);
+		bk_conn_flush(r[i].dialer.conn);
+	}
+	for (int64_t end = bk_clock_now() + META_LIMIT;
+	     !is_refused && bk_clock_now() < end;) {
+		(void)bk_loop_run_until(loop, &is_refused,
+		    bk_clock_now() + 10 * BK_MS);
+		for (size_t i = 0; i < N; i++)
+			is_refused |= r[i].status == BK_ETOOMANY;
+	}
+	ok(is_refused, "a connection is refused");
+	open_client(&c, trust, 20);
+	is_int(meta_sync(&c), BK_OK, "a modest one is still served");
+	meta_client_close(&c);
+	for (size_t i = 0; i < N; i++)
+		bk_dialer_close(&r[i].dialer);
+	bk_trust_close(trust);
+	free(r);
+}
+
+static void
 test_other_cluster(void)
 {
 	struct meta_client c;
@@ -381,8 +446,10 @@ main(void)
 	test_freeze();
 	test_restart(SIGTERM);
 	test_restart(SIGKILL);
+	test_leftovers();
 	test_other_cluster();
 	meta_client_close(&local);
+	test_buffers();
 	bk_trust_close(full);
 	bk_trust_close(limited);
 	bk_loop_free(loop);
