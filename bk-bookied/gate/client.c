@@ -1,6 +1,5 @@
 /* client.c - a connection to the gate: its greeting, its heartbeats and its buffers. */
 #include "bk-bookied/gate/gate.h"
-#include "config/opt/config_table.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
 
@@ -140,20 +139,12 @@ read_node(const struct bk_tree *tree, const char *suffix, struct bk_node *node)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-/* Return the value that a setting has for the writers on this server, or "". */
-static const char *
-writer_setting(const char *name)
-{
-	const struct bk_config_entry *e = bk_config_next("bk-add", name, NULL);
-
-	return (e != NULL ? e->line.value : "");
-}
-
 static void
 welcome(void *arg)
 {
 	struct gate_client *c = arg;
 	const struct bk_tree *tree = &c->gate->runtime->tree;
+	const struct gate_retention *retention = gate_options_retention();
 	struct bk_node instance = {0}, cookies = {0}, loading = {0};
 	enum bk_status status;
 	char id[64];
@@ -176,8 +167,8 @@ welcome(void *arg)
 			.is_append_only =
 			    bk_server_conn_is_append_only(&c->peer),
 			.nbookies = cookies.stat.nchildren,
-			.keep_time = writer_setting("keep-time"),
-			.keep_size = writer_setting("keep-size")});
+			.keep_time = retention->time,
+			.keep_size = retention->size});
 	else if (!c->is_closed)
 		refuse(c, BK_ESTORE, bk_status_text(status));
 	bk_node_fini(&instance);

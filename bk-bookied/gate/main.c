@@ -216,7 +216,7 @@ serve(struct daemon *d)
 	if ((d->web == NULL && errno != 0) ||
 	    (d->tick = bk_timer_new(loop, on_tick, d)) == NULL ||
 	    (gate->rules = rules_new(gate->runtime)) == NULL ||
-	    gate_sessions_init(gate) == -1 || gate_clients_init(gate, trust) == -1 ||
+	    gate_sessions_init(gate) == -1 ||
 	    gate_clients_init(gate, trust) == -1 ||
 	    bk_conn_set_listen(&gate->conns, &d->sockets) == -1)
 		return (fail(EX_OSERR, strerror(errno)));

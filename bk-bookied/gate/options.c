@@ -1,10 +1,12 @@
 /* options.c - defines and parses the options of bk-gate. */
 #include "bk-bookied/gate/options.h"
 
+#include "base/file/file_stamp.h"
+#include "config/opt/config_table.h"
 #include "daemon/process/process.h"
 #include "daemon/settings/reload.h"
 
-#include <string.h>
+#include <bsd/string.h>
 #include <sys/param.h>
 
 /* File descriptors reserved for uses other than client connections. */
@@ -28,6 +30,38 @@ static const char *const live[] = {"max-connections", NULL};
 /* The command line, saved so that a reload can parse it again. */
 static int argument_count;
 static char **arguments;
+
+static struct gate_retention retention;
+
+static const char *
+writer_setting(const char *name)
+{
+	const struct bk_config_entry *e = bk_config_next("bk-add", name, NULL);
+
+	return (e != NULL ? e->line.value : "");
+}
+
+static void
+note_retention(void)
+{
+	(void)strlcpy(retention.time, writer_setting("keep-time"),
+	    sizeof(retention.time));
+	(void)strlcpy(retention.size, writer_setting("keep-size"),
+	    sizeof(retention.size));
+}
+
+const struct gate_retention *
+gate_options_retention(void)
+{
+	static struct stat stamp;
+	const char *path =
+	    bk_common.config != NULL ? bk_common.config : BK_CONFIG_SYSTEM;
+
+	if (bk_file_restamp(path, &stamp) && bk_file_is_rereadable(&stamp) &&
+	    bk_config_load() == 0)
+		note_retention();
+	return (&retention);
+}
 
 static const struct bk_program *
 program_for(struct gate_options *o)
@@ -70,13 +104,17 @@ gate_options_parse(struct gate_options *o, int argc, char **argv)
 	argument_count = argc;
 	arguments = argv;
 	bk_reload_init(program, live);
+	note_retention();
 }
 
 int
 gate_options_reload(struct gate_options *o, struct bk_common *common)
 {
-	return (bk_reload_options(program_for(o), argument_count, arguments,
-	    common));
+	if (bk_reload_options(program_for(o), argument_count, arguments,
+		common) == -1)
+		return (-1);
+	note_retention();
+	return (0);
 }
 
 size_t

@@ -6,6 +6,7 @@
 #include "t/lib/test_dir.h"
 
 #include <err.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <sodium.h>
@@ -65,6 +66,9 @@ gate_process_init(struct gate_process *g, const char *rights)
 	add_key(peers, g->dir, "full", "*", "");
 	add_key(peers, g->dir, "limited", "limited", rights);
 	(void)fclose(peers);
+	(void)snprintf(path, sizeof(path), "%s/config", g->dir);
+	if (close(creat(path, 0600)) == -1)
+		err(1, "%s", path);
 	gate_process_start(g);
 }
 
@@ -80,10 +84,9 @@ become_gate(const struct gate_process *g, int ready)
 	(void)snprintf(listen, sizeof(listen), "127.0.0.1:%d", g->port);
 	(void)snprintf(fd, sizeof(fd), "%d", ready);
 	if ((program = realpath(path, NULL)) != NULL && chdir(g->dir) == 0)
-		(void)execl(program, program, "-q", "-C", "/dev/null",
-		    "--cluster", g->store, "--key-file", "full", "--peers-file",
-		    "peers", "--listen", listen, "--ready-fd", fd,
-		    (char *)NULL);
+		(void)execl(program, program, "-q", "-C", "config", "--cluster",
+		    g->store, "--key-file", "full", "--peers-file", "peers",
+		    "--listen", listen, "--ready-fd", fd, (char *)NULL);
 	err(1, "%s", path);
 }
 

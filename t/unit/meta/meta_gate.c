@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 static struct bk_loop *loop;
 static struct gate_process gate;
@@ -319,6 +320,32 @@ test_buffers(void)
 }
 
 static void
+test_retention(void)
+{
+	static const char *const lines[] = {"keep-time 30d\n",
+	    "keep-time 300d\n", "nonsense\n"};
+	static const char *const served[] = {"30d", "300d", "300d"};
+	char path[sizeof(gate.dir) + sizeof("/config")];
+	struct meta_client c;
+
+	tap_case("clients get the server's current retention without a reload");
+	(void)snprintf(path, sizeof(path), "%s/config", gate.dir);
+	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++) {
+		FILE *config = fopen(path, "a");
+
+		ok(config != NULL && fputs(lines[i], config) != EOF &&
+			fclose(config) == 0,
+		    "change the file");
+		open_client(&c, full, 20);
+		is_int(meta_sync(&c), BK_OK, "connect");
+		is_str(c.meta->keep_time, served[i],
+		    "the last valid value applies");
+		meta_client_close(&c);
+	}
+	is_int(truncate(path, 0), 0, "empty the file");
+}
+
+static void
 test_other_cluster(void)
 {
 	struct meta_client c;
@@ -440,6 +467,7 @@ main(void)
 	meta_client_open(&local, loop, gate.store, &(struct bk_meta_config){0});
 	test_abandoned_write();
 	test_premises();
+	test_retention();
 	test_limits();
 	test_invalid_frames();
 	test_expiry();
