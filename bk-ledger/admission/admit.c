@@ -199,7 +199,7 @@ command_admit(int argc, char **argv)
 		.help = "take no KEY, and only replace the rights"},
 	    {0, "test", BK_OPT_TEXT, .value = &opt.test, .arg = "NAME",
 		.help =
-		    "take no KEY, and test whether the rights cover this log"},
+		    "take no KEY; test if the rights cover this log"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
