@@ -111,7 +111,8 @@ answer() {
 	seq -f '%01000g' 3000 | hub-pub t0
 	bk-ledger list -o '%l\n' >before
 	[ -s before ]
-	PAUSE=0.001 TOPICS=1 begin_publisher a
+	# Each deletion also deletes the subscriptions.
+	BK_LOSSY=1 PAUSE=0.001 TOPICS=1 begin_publisher a
 	for i in {1..10}; do
 		wait_until 60 hub-relay --list topic t0
 		delete t0 -y

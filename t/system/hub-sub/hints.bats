@@ -68,8 +68,8 @@ is_connected() { hub-relay --list topic "$1" | grep -q 'yes$'; }
 @test "a standby says once on a terminal that it waits" {
 	one_hub
 	start consumer hub-sub -s x a b --match 'p.*'
-	hub-pub -m hi p.0
-	wait_until 60 eval 'hub-pub -m hi p.1 && is_connected p.1'
+	hub-pub --lossy -m hi p.0
+	wait_until 60 eval 'hub-pub --lossy -m hi p.1 && is_connected p.1'
 	wait_until 60 is_connected a
 	wait_until 60 is_connected b
 	until='waiting as a standby' run -0 on_terminal -s x --wait a b

@@ -15,7 +15,7 @@ publish() {
 	local topic
 	for topic; do
 		echo "$topic $topic"
-	done | hub-pub -i '%t %s'
+	done | hub-pub --lossy -i '%t %s'
 }
 
 has_line() { grep -qxF -e "$2" "$1.out"; }
@@ -91,8 +91,8 @@ has_received_all() { grep -vx a.probe "$1.out" | sort | cmp -s - expected; }
 	region 1
 	sub -s p -c 0 --where kind=good --match 'a.[12]'
 	for topic in a.1 a.2 a.3; do
-		hub-pub -H kind=bad $topic -m bad
-		seq 2 | hub-pub -H kind=good $topic
+		hub-pub --lossy -H kind=bad $topic -m bad
+		seq 2 | hub-pub --lossy -H kind=good $topic
 	done
 	[ "$(sub -s p --peek --match 'a.[12]' | sort | xargs)" = '1 1 2 2' ]
 	sub -s p -c 0 --seek +2 --match 'a.[12]'
