@@ -41,9 +41,9 @@ topics() { hub-relay --list topics | sort | xargs; }
 	run -65 hub-pub -i '%s,%t' <<<$'1,eu\r2,eu'
 	run -65 hub-pub -i '%t,%s' <<<$'\xff\xfee,1'
 	[ "$(topics)" = eu ]
-	run -0 hub-pub -i '%t,%s' <<<'"eu",1'
+	run -0 hub-pub --lossy -i '%t,%s' <<<'"eu",1'
 	[[ $output = *'includes blanks, quotes or a column separator'* ]]
-	run -0 hub-pub -i '%s,%t' <<<'1,eu,remark'
+	run -0 hub-pub --lossy -i '%s,%t' <<<'1,eu,remark'
 	[[ $output = *'includes blanks, quotes or a column separator'* ]]
 }
 
