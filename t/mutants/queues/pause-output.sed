@@ -2,5 +2,5 @@
 # A pause withholds the messages that are not written yet.
 # test: t/system/hub-sub/jobs/pause-buffers.bats
 # case: a paused consumer writes no further message, and continues in order
-# expect: -le 66
+# expect: `pause_reader $options' failed
 s/if (m.topic == t) {/if (false) {/

@@ -13,8 +13,8 @@ import bk.aio
 LOG = Path("warnings")
 
 
-def control(option: str) -> str:
-    return subprocess.check_output(["hub-sub", "-s", "x", option, "c.t"], text=True)
+def control(option: str, name: str = "c.t") -> str:
+    return subprocess.check_output(["hub-sub", "-s", "x", option, name], text=True)
 
 
 def pause() -> None:
@@ -60,11 +60,14 @@ def pattern() -> None:
         connection.publish("c.u", b"other")
         message = subscription.read(60)
         assert message.topic == "c.u", f"message {message.id} arrives in the pause"
-        subscription.acknowledge(message)
         expect_nothing(subscription)
-        assert control("--lag") == "2990\n", "a paused message is acknowledged"
         control("--resume")
-        expect(subscription, 11, 3000)
+        assert [subscription.read(60).id for _ in range(1000)] == list(range(11, 1011))
+        subscription.acknowledge(message)
+        while control("--lag", "c.u") != "0\n":
+            time.sleep(0.01)
+        assert control("--lag") == "2990\n", "a paused message is acknowledged"
+        expect(subscription, 1011, 3000)
     assert control("--lag") == "0\n"
 
 
