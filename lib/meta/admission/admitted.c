@@ -5,6 +5,7 @@
 #include "meta/codec/lines.h"
 
 #include <assert.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -153,6 +154,18 @@ bk_admitted_encode(const struct bk_admitted *l, struct bk_buf *out)
 	return (r == 0 ? BK_OK : BK_ENOMEM);
 }
 
+/* Unlike bk_public_key_parse(), this skips the costly check of the point on the curve.
+ * A key is checked once, when it is admitted. */
+static bool
+decode_key(const char *text, uint8_t key[BK_PUBLIC_KEY])
+{
+	size_t len;
+
+	return (sodium_base642bin(key, BK_PUBLIC_KEY, text, strlen(text), NULL,
+		    &len, NULL, sodium_base64_VARIANT_ORIGINAL) == 0 &&
+	    len == BK_PUBLIC_KEY);
+}
+
 /* The rights are not parsed here, so that a right of a later release cannot keep a
  * daemon from applying the revocations. */
 static enum bk_status
@@ -161,8 +174,7 @@ decode_line(struct bk_admitted *l, const char *kind, char *rest)
 	const char *name = strsep(&rest, " "), *key = strsep(&rest, " ");
 	struct bk_admitted_key k = {0};
 
-	if (key == NULL || !bk_host_name_valid(name) ||
-	    bk_public_key_parse(key, k.key) != 0)
+	if (key == NULL || !bk_host_name_valid(name) || !decode_key(key, k.key))
 		return (BK_EBADMETA);
 	(void)snprintf(k.name, sizeof(k.name), "%s", name);
 	if (strcmp(kind, "revoked") == 0)
