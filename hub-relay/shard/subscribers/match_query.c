@@ -24,10 +24,14 @@ refuse(const struct match_query *q, enum bk_hub_code code, const char *text)
 static void
 forbid(const struct match_query *q)
 {
+	const char *text = client_is_admitted(q->c) ?
+	    "not permitted; this machine needs the right subscribe=PATTERN for this pattern" :
+	    "not permitted";
+
 	respond_when_stored(q->s, q->c,
 	    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
 		.txn_id = q->txn_id,
-		.text = bk_text_bytes("not permitted"),
+		.text = bk_text_bytes(text),
 		.forbidden = true});
 }
 

@@ -113,6 +113,8 @@ is_refused() {
 	admit a laptop subscribe=orders
 	run -77 as a hub-pub -m 1 orders
 	[[ $output = *'needs the right publish=orders'* ]]
+	run -77 as a hub-sub -s reader -c 0 --match 'other.*'
+	[[ $output = *'needs the right subscribe=PATTERN'* ]]
 	bk-ledger admit --rights laptop subscribe=orders publish=orders
 	as a hub-sub -s reader -c 0 orders
 	start_as sub a hub-sub -s reader orders
