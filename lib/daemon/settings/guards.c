@@ -264,7 +264,7 @@ bk_guards_check(const struct bk_guards *g, const struct bk_trust *trust,
 	    files_require_tls())
 		bk_log(BK_LOG_WARNING,
 		    "tls-only and tls-client-auth do not apply to hubs, so "
-		    "this hub serves every client unencrypted; give it a key "
+		    "this hub serves its clients unencrypted; give it a key "
 		    "file, and a peers file without '* plain'");
 	if (has_only_unix_sockets(g) && limits_clients(trust, config))
 		bk_log(BK_LOG_WARNING,

@@ -266,6 +266,12 @@ start_at() {
 	run -0 hub-pub -C shared.conf -m message news
 	[[ ${#lines[@]} -eq 1 && $output = *"$warning"* ]]
 
+	# status must still notice a hub that hangs.
+	suspend_process h1
+	run -1 bk-ledger status --tls-ca ca.pem
+	kill -CONT "${pid[h1]}"
+	[[ $output = *"127.0.0.1:${port[h1]}"* ]]
+
 	# Neither applies to a Unix socket or to a connection with keys.
 	run --separate-stderr -0 "${list[@]}" --tls-ca ca.pem --hub "unix:$dir/socket"
 	[ -z "$stderr" ]

@@ -86,7 +86,7 @@ PROTOTYPES: dict[str, tuple[Any, ...]] = {
     "write_log": (c_int, c_void_p, c_char_p, c_uint, c_char_p, c_void_p),
     "write_topic": (c_int, c_void_p, c_char_p, c_char_p, c_void_p),
 }
-OLDEST_LIBBK = (0, 7)  # The major and minor number of the oldest usable release.
+OLDEST_LIBBK = (0, 8)  # The major and minor number of the oldest usable release.
 
 
 def load() -> Functions:
