@@ -143,7 +143,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[[ $(timeout 60 hub-sub -s lost+found -c 1 "$found") == survivor* ]]
 	stop h1
 	start_hub h1
-	id=$(hub-pub -o %i -m new ROTTEN)
+	id=$(hub-pub --lossy -o %i -m new ROTTEN)
 	[ "$id" -gt 1 ]
 	kill -CONT "${pid[sub]}"
 	await_text sub.out "^$id\$"
@@ -200,7 +200,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	corrupt b1 "line0000500|$SECOND_INDEX"
 	give_up
 	start_hub h1
-	publish_numbered filler 1 6000
+	BK_LOSSY=1 publish_numbered filler 1 6000
 	wait_until 120 ledger_is_deleted "$first"
 	shard_has_version 2
 	start sub hub-sub -s a -o '%i\n' t
