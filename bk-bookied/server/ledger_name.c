@@ -36,20 +36,22 @@ struct slot {
 
 struct ledger_names {
 	const struct bk_tree *tree;
+	const char *bookie_id;
 	void (*known)(void *arg);
 	void *arg;
 	struct slot slots[SLOTS];
 };
 
 struct ledger_names *
-ledger_names_new(const struct bk_tree *tree, void (*known)(void *arg),
-    void *arg)
+ledger_names_new(const struct bk_tree *tree, const char *bookie_id,
+    void (*known)(void *arg), void *arg)
 {
 	struct ledger_names *n = calloc(1, sizeof(*n));
 
 	if (n == NULL)
 		return (NULL);
 	n->tree = tree;
+	n->bookie_id = bookie_id;
 	n->known = known;
 	n->arg = arg;
 	return (n);
@@ -85,8 +87,9 @@ copy_rules(struct slot *s, const struct bk_ledger_meta *m)
 	s->rules = (struct append_rules){.digester = keys.digester,
 	    .lag_ms = bk_ledger_declared_lag(m),
 	    .is_closed = m->state == BK_LEDGER_CLOSED,
-	    .gets_every_entry =
-		m->ack_quorum == m->ensemble_size && m->nfragments == 1};
+	    .gets_every_entry = m->ack_quorum == m->ensemble_size &&
+		m->nfragments == 1 &&
+		bk_ledger_meta_has_bookie(m, s->names->bookie_id)};
 	memcpy(s->rules.master_key, keys.key, sizeof(keys.key));
 }
 

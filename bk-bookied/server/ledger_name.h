@@ -16,7 +16,7 @@ struct ledger_names;
  * the event loop whenever a lookup completes. Return NULL if memory runs
  * out. */
 struct ledger_names *ledger_names_new(const struct bk_tree *tree,
-    void (*known)(void *arg), void *arg);
+    const char *bookie_id, void (*known)(void *arg), void *arg);
 /* Free `n`, which may be NULL. Close the metadata store first. */
 void ledger_names_free(struct ledger_names *n);
 

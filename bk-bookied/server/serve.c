@@ -60,7 +60,8 @@ server_new(struct bk_loop *loop, struct store *store,
 	s->sweep = bk_timer_new(loop, overload_sweep, s);
 	s->resume = bk_timer_new(loop, client_resume_readers, s);
 	s->polls = longpolls_new(loop);
-	s->names = ledger_names_new(config->tree, name_known, s);
+	s->names =
+	    ledger_names_new(config->tree, config->bookie_id, name_known, s);
 	if (bk_conn_set_init(&s->connections) == -1 || s->polls == NULL ||
 	    s->names == NULL || s->sweep == NULL || s->resume == NULL) {
 		server_free(s);

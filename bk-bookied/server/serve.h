@@ -22,6 +22,7 @@ struct server_config {
 	/* Metadata tree, used to look up the named log to which a ledger
 	 * belongs. */
 	const struct bk_tree *tree;
+	const char *bookie_id; /* It must outlive the server. */
 	size_t max_connections;
 	size_t max_frame; /* The frame limit; 0 selects BK_FRAME_DEFAULT. */
 	/* The limit on the memory of queued responses. Near it, the server

@@ -56,10 +56,10 @@ check_order(struct order *o, const struct bk_batch_entry *e)
 	if (!is_last)
 		return (BK_OK);
 	/* An earlier add may have been refused. The writer then repeats both. */
-	if (e->header.entry_id - 1 > o->last_entry && o->last_entry >= 0) {
+	if (e->header.entry_id - 1 > o->last_entry) {
 		if (o->rules->gets_every_entry)
 			return (BK_ETOOMANY);
-		if (o->seen.gap == 0) {
+		if (o->seen.gap_ms == 0) {
 			o->seen.gap = o->last_entry + 1;
 			o->seen.gap_ms = o->seen.max_ms;
 		}

@@ -77,6 +77,8 @@ load rules
 	answers EBADREQ "load $open" "add $b1 $open - 9 3 $((now + 2000)) d"
 	answers EBADREQ "load $open" "lac $b1 $open - 9"
 	answers ETOOMANY "load $open" "add $b1 $open - 8 9 $((now + 2000)) d"
+	new_ledger
+	answers ETOOMANY "load $new" "add $b1 $new r 0 1 $now d"
 	has_lines '1 2 3 a b c'
 }
 

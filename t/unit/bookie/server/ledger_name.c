@@ -61,7 +61,7 @@ main(void)
 	struct fixture_loss sync = {"sync", "/", 1, {.fate = MEM_DO}};
 
 	fixture_init(&f);
-	names = ledger_names_new(&f.tree, known, NULL);
+	names = ledger_names_new(&f.tree, "b1", known, NULL);
 	make(1, "orders");
 	make(2, NULL);
 	tap_case("a ledger's name is looked up and cached");
