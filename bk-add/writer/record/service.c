@@ -6,6 +6,7 @@
 #include "bk-add/writer/record/record_text.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
+#include "config/opt/config_table.h"
 #include "connect/runtime.h"
 #include "daemon/process/logging.h"
 #include "meta/chain/shipper_record.h"
@@ -27,6 +28,7 @@ static struct {
 	int argc;
 	char **argv;
 	bool is_watched;
+	char unit[NAME_MAX + 1];
 	/* "HOST:UNIT". It ignores --host, which a failed start may not have parsed. */
 	char name[HOST_NAME_MAX + NAME_MAX + 2], host[HOST_NAME_MAX + 1];
 	char id[BK_SHIPPER_ID_SIZE];
@@ -83,17 +85,28 @@ identify(const char *last_argument)
 	bool is_service = pid != NULL ?
 	    bk_digits_value(pid) == getpid() && !isatty(STDERR_FILENO) :
 	    getenv("INVOCATION_ID") != NULL && bk_logging_has_journal();
-	char unit[NAME_MAX + 1];
 
 	if (!is_service)
 		return (false);
-	(void)strlcpy(unit, last_argument, sizeof(unit));
+	(void)strlcpy(self.unit, last_argument, sizeof(self.unit));
 	if (pid != NULL)
-		find_unit(unit);
+		find_unit(self.unit);
 	(void)strlcpy(self.host, host_name(), sizeof(self.host));
-	(void)snprintf(self.name, sizeof(self.name), "%s:%s", self.host, unit);
-	bk_shipper_record_id(self.name, self.id);
 	return (true);
+}
+
+/* A gate knows the machine by the name in the setting "host", which is loaded by now. */
+static void
+name_record(void)
+{
+	const struct bk_config_entry *e =
+	    bk_config_next("bk-add", "host", NULL);
+
+	if (e != NULL)
+		(void)strlcpy(self.host, e->line.value, sizeof(self.host));
+	(void)snprintf(self.name, sizeof(self.name), "%s:%s", self.host,
+	    self.unit);
+	bk_shipper_record_id(self.name, self.id);
 }
 
 /* The next two functions run in a child process, whose exit frees their memory. */
@@ -109,6 +122,7 @@ write_record(const struct bk_tree *tree)
 	char path[BK_PATH_MAX + 1];
 	struct bk_node old;
 
+	name_record();
 	if (record_text_put(&name, self.name) != 0 ||
 	    record_text_put(&error, self.error) != 0)
 		return;
@@ -200,6 +214,7 @@ service_clear(const struct bk_tree *tree)
 
 	if (!service_is_self())
 		return (BK_OK);
+	name_record();
 	bk_tree_path(tree, path, BK_SHIPPER_RECORD, self.id);
 	return (bk_tree_delete(tree, path, BK_ANY_VERSION));
 }

@@ -25,8 +25,13 @@ struct known_log {
 enum bk_status
 rules_refuse(struct check *k, const char *what)
 {
+	bool reads = k->call->kind <= BK_META_CALL_CHILDREN &&
+	    !rules_may(k->peer, BK_MAY_READ, "") &&
+	    !rules_may(k->peer, BK_MAY_MONITOR, "");
+
 	(void)snprintf(k->why, RULES_WHY,
-	    "this key may not %s; that needs the right 'admin'", what);
+	    "this key may not %s; that needs the right %s", what,
+	    reads ? "'read' or 'monitor'" : "'admin'");
 	return (BK_EACCESS);
 }
 
@@ -84,7 +89,7 @@ rules_learn_log(struct rules_peer *peer, int64_t chain_id, const char *name)
 	struct known_log *log;
 
 	if (chain_id < 0 || rules_known_log(peer, chain_id) != NULL ||
-	    (log = malloc(sizeof(*log) + size)) == NULL)
+	    (log = calloc(1, sizeof(*log) + size)) == NULL)
 		return;
 	log->chain_id = chain_id;
 	memcpy(log->name, name, size);

@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* Return the second operation, if it is of this kind and directly follows `op`. */
 static struct bk_meta_op *
@@ -219,6 +220,7 @@ check_change(struct check *k, struct bk_meta_op *op,
 	} else if (asked.count != c->count) {
 		status = check_append(k, op, next);
 	}
+	c->roll_requested = MAX(c->roll_requested, asked.roll_requested);
 	c->state = asked.state;
 	c->epoch += asked.epoch > c->epoch;
 	c->is_lagged |= asked.is_lagged;

@@ -5,6 +5,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -77,6 +78,16 @@ is_list_of_keys(const struct check *k, const char *path)
 /* The functions below judge one operation. */
 
 static enum bk_status
+refuse_path(struct check *k, const char *verb, const char *path)
+{
+	char what[RULES_WHY / 2];
+
+	(void)snprintf(what, sizeof(what), "%s the metadata node %s", verb,
+	    path);
+	return (rules_refuse(k, what));
+}
+
+static enum bk_status
 need_ledger(struct check *k, enum bk_right right, int64_t id)
 {
 	struct bk_node_stat stat;
@@ -116,7 +127,7 @@ check_read(struct check *k, enum bk_meta_call_kind kind, const char *path)
 	case TARGET_RUNNING:
 		return (rules_access_shipper(k, NULL, t));
 	default:
-		return (rules_refuse(k, "read this part of the metadata"));
+		return (refuse_path(k, "read", path));
 	}
 }
 
@@ -125,7 +136,7 @@ static enum bk_status
 check_directory(struct check *k, const struct bk_meta_op *op)
 {
 	if (op->kind == BK_OP_SET)
-		return (rules_refuse(k, "write this part of the metadata"));
+		return (refuse_path(k, "write", op->path));
 	return (op->kind == BK_OP_CREATE ? BK_EEXIST : DECLINED);
 }
 
@@ -174,7 +185,7 @@ check_write(struct check *k, struct bk_meta_op *op)
 	case TARGET_RUNNING:
 		return (rules_access_shipper(k, op, t));
 	default:
-		return (rules_refuse(k, "write this part of the metadata"));
+		return (refuse_path(k, "write", op->path));
 	}
 }
 

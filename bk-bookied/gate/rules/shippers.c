@@ -24,10 +24,13 @@ has_id(const char *key, const char *id)
 static bool
 is_own_host(struct rules_peer *peer, const char *host)
 {
-	const char *name = bk_server_conn_peer(peer->conn)->name;
+	const struct bk_peer_line *line = bk_server_conn_peer(peer->conn);
+	const char *name = line != NULL ? line->name : "";
 	size_t n = strcspn(name, ".");
 	bool has_one_domain = name[n] == '\0' || strchr(host, '.') == NULL;
 
+	if (line == NULL)
+		return (false);
 	return (strcmp(host, name) == 0 ||
 	    (has_one_domain && strcspn(host, ".") == n &&
 		strncmp(host, name, n) == 0));

@@ -38,6 +38,8 @@ static const struct {
     {"-bk/@(forced|hubs|on-demand|orders|renamed|restricted)", TARGET_PUBLIC},
     {"-bk/@(forced|hubs|on-demand|orders|renamed|running)/*", TARGET_PUBLIC},
     {"-bk/orders/*/@(read-only|retire)", TARGET_PUBLIC},
+    {"-bk/replication-off", TARGET_PUBLIC},
+    {"/underreplication/@(disable|lostBookieRecoveryDelay)", TARGET_PUBLIC},
     {"-bk", TARGET_DIRECTORY},
     {"-bk/@(chains|shippers|waiting)", TARGET_DIRECTORY},
     {"/@(idgen|underreplication)", TARGET_DIRECTORY},
