@@ -1,27 +1,38 @@
 # With $BK_TEST_ADMITTED, common.bash loads this file, and the writers of any test run as a
 # machine that may only append. All other programs run as the server. The test fails if
 # the gate or a bookie refuses anything.
-# shellcheck shell=bash disable=SC2154 # variables of common.bash
+# shellcheck shell=bash disable=SC2034,SC2154 # variables of common.bash
 
 # shellcheck source=/dev/null
 . "$top/t/lib/shell/gate.bash"
 
+# wrap MACHINE PROGRAM...: adds the machine's settings to those that the test gives a program.
+wrap() {
+	local program
+	for program in "${@:2}"; do
+		cat >"$dir/wrappers/$program" <<-END
+			#!/bin/sh
+			[ $1 = server ] || unset BK_CLUSTER
+			cat "\${BK_CONFIG:-\$XDG_CONFIG_HOME/bk/config}" '$dir/$1.conf' \\
+			    >'$dir/wrappers/'\$\$.conf 2>/dev/null
+			BK_CONFIG='$dir/wrappers/'\$\$.conf exec '$(command -v "$program")' "\$@"
+		END
+		chmod +x "$dir/wrappers/$program"
+	done
+}
+
 new_cluster() {
-	local program server_key
 	port[gate]=$(free_port)
-	server_key=$(bk-bookied --keygen "$dir/server.key")
-	echo "* $server_key" | tee "$dir/server.peers" >"$dir/client.peers"
+	echo "* $(bk-bookied --keygen "$dir/server.key")" |
+	    tee "$dir/server.peers" >"$dir/client.peers"
 	echo "$HOSTNAME $(new_machine sender) own add read" >>"$dir/server.peers"
 	printf '%s\n' "key-file $dir/server.key" "peers-file $dir/server.peers" \
 	    >"$dir/server.conf"
-	export BK_CONFIG=$dir/server.conf BK_CLUSTER=local:$dir/cluster
-	mkdir "$dir/writers"
-	for program in bk-add bk-ship bk-journal bk-listen; do
-		printf '#!/bin/sh\nunset BK_CLUSTER\nBK_CONFIG=%s exec %s "$@"\n' \
-		    "$dir/sender.conf" "$(command -v "$program")" >"$dir/writers/$program"
-		chmod +x "$dir/writers/$program"
-	done
-	PATH=$dir/writers:$PATH
+	export BK_CLUSTER=local:$dir/cluster
+	mkdir "$dir/wrappers"
+	wrap sender bk-add bk-ship bk-journal bk-listen
+	wrap server bk-bookied bk-gate bk-ledger bk-read
+	PATH=$dir/wrappers:$PATH
 	bk-ledger cluster init && start_gate
 }
 

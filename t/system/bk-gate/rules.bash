@@ -67,7 +67,9 @@ open_ledger() {
 	new_ledger "$@"
 	open=$new
 	for name in b1 b2 b3; do
-		[[ -n ${pid[$name]:-} ]] && ! has_ended "${pid[$name]}" || continue
+		if [[ -z ${pid[$name]:-} ]] || has_ended "${pid[$name]}"; then
+			continue
+		fi
 		commands+=("add ${!name} $open - -1 0 $now a"
 		    "add ${!name} $open - 0 1 $((now + 1000)) b"
 		    "add ${!name} $open - 1 2 $((now + 2000)) c" "lac ${!name} $open - 2")

@@ -1,0 +1,6 @@
+# bk-bookied/gate/rules/ledgers.c
+# A ledger does not end before its last confirmed entry.
+# test: t/system/bk-gate/rules.bats
+# case: a ledger is closed only at its end
+# expect: expected EACCESS for 'set
+/^check_end(/,/^}/s/last_entry < end->confirmed/false/

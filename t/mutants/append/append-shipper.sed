@@ -1,0 +1,6 @@
+# bk-bookied/gate/rules/shippers.c
+# A peer cannot access the record of another's shipper.
+# test: t/system/bk-gate/rules.bats
+# case: the record of a shipper belongs to its machine
+# expect: expected EACCESS for 'get
+/^check_owner(/,/^}/s/(has_logs || is_own_host(k->peer, r\.host))/(true || is_own_host(k->peer, r.host))/

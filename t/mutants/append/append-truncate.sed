@@ -1,0 +1,6 @@
+# bk-bookied/gate/rules/chains.c
+# A peer neither truncates a log nor changes its settings.
+# test: t/system/bk-gate/rules.bats
+# case: a machine can neither truncate its log nor change its retention
+# expect: expected EACCESS for 'set -bk/chains
+/^check_change(/,/^}/s/!encodes_chain(op->data, c)/false/
