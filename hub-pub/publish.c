@@ -294,7 +294,8 @@ on_stored(void *arg, uintptr_t tag, size_t n, uint64_t id)
 	count_responses(p, n);
 }
 
-/* The input may have other topics, or a subscriber may still come, so the run goes on. */
+/* Handle a message that nobody would get. The run continues, because the input may have
+ * other topics, or a subscriber may still come. */
 static void
 on_refused(struct publish *p, uintptr_t tag)
 {

@@ -188,6 +188,7 @@ repl_source_resume(struct repl_source *f)
 		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
 }
 
+/* Tell the remote region that it will not get some messages. */
 static void
 send_gap(struct repl_source *f)
 {

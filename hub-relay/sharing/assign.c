@@ -1,7 +1,8 @@
 /*
  * assign.c - assigns the jobs of shared subscriptions to workers.
  *
- * Workers take turns, and so do the queues of a worker, so that no topic starves.
+ * Workers take turns, and so do the queues of a worker, so that no topic starves. A job
+ * with a stub (see load.c) is assigned at once, and sent when its message has been fetched.
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
@@ -30,6 +31,7 @@ queue_hold(struct queue *q, struct job *j, struct worker *w, int64_t now_ms)
 	w->active_ms = now_ms;
 }
 
+/* Assign a worker a job whose message has `size` bytes, and has not been sent yet. */
 static void
 hold_new(struct queue *q, struct job *j, size_t size, struct worker *w,
     int64_t now_ms)
@@ -97,9 +99,8 @@ queue_free_fetch(struct queue *q)
 static void
 on_fetched(struct lookup *l, enum bk_status status)
 {
-	struct fetch *f = l->arg;
-	struct queue *q = f->queue;
-	struct worker *w = f->worker;
+	struct queue *q = l->arg;
+	struct worker *w = q->fetch->worker;
 	struct job *j = jobs_find(q->jobs, l->id);
 	const bool is_wanted = w != NULL && j != NULL && j->load == &w->load &&
 	    !q->is_paused && client_out(w->client) != NULL;
@@ -119,17 +120,10 @@ on_fetched(struct lookup *l, enum bk_status status)
 static void
 fetch_job(struct queue *q, const struct job *j, struct worker *w)
 {
-	struct fetch *f = q->fetch = malloc(sizeof(*f));
-
-	if (f != NULL)
-		*f = (struct fetch){.lookup = {.log = q->lookup.log,
-					.index = q->lookup.index,
-					.topic = q->lookup.topic,
-					.done = on_fetched,
-					.arg = f},
-		    .queue = q,
-		    .worker = w};
-	if (f == NULL || lookup_start(&f->lookup, j->id) == -1) {
+	assert(q->fetch == NULL);
+	if ((q->fetch = malloc(sizeof(*q->fetch))) != NULL)
+		*q->fetch = (struct fetch){queue_lookup(q, on_fetched), w};
+	if (q->fetch == NULL || lookup_start(&q->fetch->lookup, j->id) == -1) {
 		queue_free_fetch(q);
 		client_end(w->client, "out of memory");
 	}

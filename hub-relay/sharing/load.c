@@ -4,7 +4,7 @@
  * A job is in memory ("loaded") only until a worker takes it. If it comes back,
  * it is read from the log again when it is due, so a job that waits for a retry
  * costs only its struct job. When memory is short, a loaded job has only a stub,
- * which keeps its turn.
+ * which keeps the job's place in the queue but omits its message.
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
@@ -20,9 +20,8 @@
 #define LOADED_MAX ((size_t)256 * 1024)
 #define LOADED_MIN ((size_t)2048)
 #define LOADED_ALL ((size_t)32 << 20)
-/* A message becomes a stub beyond LOADED_ALL, or beyond this limit if it has at most
- * LOADED_MIN bytes. Large messages thus leave memory for the small ones, which cost the
- * most reads. */
+/* While all queues hold more than LOADED_ALL bytes, a message above LOADED_MIN bytes is
+ * loaded as a stub. Smaller messages need more reads per byte, so they have this limit. */
 #define LOADED_SMALL_ALL ((size_t)48 << 20)
 /* The pause between two sweeps is at least 1 ms for this many jobs. */
 #define SWEEP_JOBS_PER_MS 4096

@@ -68,7 +68,6 @@ message_memory(const struct message *m)
 /* The read of a stub's message, whose job is already assigned. */
 struct fetch {
 	struct lookup lookup;
-	struct queue *queue;
 	struct worker *worker; /* NULL if the job was taken back */
 };
 
@@ -105,6 +104,17 @@ struct queue {
 	/* To keep the jobs in order, the queue assigns none while this is not NULL. */
 	struct fetch *fetch;
 };
+
+/* Return a lookup of a queue's messages, whose `arg` is the queue. */
+static inline struct lookup
+queue_lookup(struct queue *q, void (*done)(struct lookup *, enum bk_status))
+{
+	return ((struct lookup){.log = q->source.log,
+	    .index = q->source.index,
+	    .topic = q->jobs->topic,
+	    .done = done,
+	    .arg = q});
+}
 
 static inline struct worker *
 worker_of(struct client *c)
@@ -186,8 +196,9 @@ void queue_hold(struct queue *q, struct job *j, struct worker *w,
 void queue_offer(struct queue *q);
 /* Assign a job that has just come from the attachment, or else load it. */
 void queue_offer_fresh(struct queue *q, struct job *j, struct bk_bytes body);
-/* If a queue is fetching a job for `w`, or for any worker if `w` is NULL, take it back. */
+/* Take back the job that a queue is fetching for `w`, or for any worker if `w` is NULL. */
 void queue_revoke_fetch(struct queue *q, const struct worker *w);
+/* End a queue's fetch, if it has one, without changing the job. */
 void queue_free_fetch(struct queue *q);
 
 /* queue.c */

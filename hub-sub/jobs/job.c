@@ -265,7 +265,7 @@ job_pause_changed(struct destination *d, struct topic *t)
 	if (!topic_is_halted(t)) {
 		bk_jobs_resume(&all->machine);
 	} else if (all->reader != NULL && !all->machine.is_dropping) {
-		/* The jobs of other topics start again at once. */
+		/* This takes back the jobs of all topics, so restart those of the others. */
 		output_take_back(all->reader, false, on_taken_back);
 		bk_timer_set(all->pace_timer, 0);
 	}

@@ -73,6 +73,7 @@ output_hold(struct output *o, size_t n, int64_t due)
 void
 output_release(struct output *o)
 {
+	/* The whole output of --count is delivered as soon as it has been read. */
 	const bool has_read_count = (int64_t)o->nread == o->options->count;
 	const int64_t now = bk_clock_now();
 	int64_t outlived = 0; /* the reader was alive at this time */

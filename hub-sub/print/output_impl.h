@@ -72,11 +72,12 @@ struct output {
 	struct bk_buf held;
 	size_t nheld;
 	struct bk_timer *hold_timer;
-	uint64_t nread; /* all messages that were ever held */
-	TAILQ_HEAD(,
-	    output_topic) halted; /* the topics with withheld messages */
-	bool awaits_resume;       /* --count includes the withheld messages */
-	uint64_t put;             /* total bytes queued for output */
+	uint64_t nread; /* number of messages that the reader has taken */
+	/* The topics whose messages a pause withholds. */
+	TAILQ_HEAD(, output_topic) halted;
+	/* The run must outlast a pause, because --count includes those messages. */
+	bool awaits_resume;
+	uint64_t put; /* total bytes queued for output */
 	/* number of messages that were removed from the output buffer before
 	 * they were written */
 	size_t withdrawn;
@@ -100,7 +101,7 @@ struct output {
 	size_t last_awaited;
 };
 
-/* Return the tracked message with this index, from the oldest. */
+/* Return the tracked message with the index `i`. The oldest has the index 0. */
 static inline struct pending_message *
 output_pending(const struct output *o, size_t i)
 {

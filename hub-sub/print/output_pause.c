@@ -43,7 +43,7 @@ output_withhold(struct output *o, struct topic *t, uint64_t id,
 }
 
 /* Withhold the messages of `t` of which no byte is written, and close the gaps in the
- * output. Without memory, drop them, and return -1. */
+ * output. When out of memory, drop them and return -1. */
 static int
 withhold_unwritten(struct output *o, struct topic *t)
 {
@@ -77,6 +77,7 @@ withhold_unwritten(struct output *o, struct topic *t)
 	return (result);
 }
 
+/* Append a topic's withheld messages to the output. Return -1 when out of memory. */
 static int
 restore(struct output *o, struct output_topic *state)
 {
@@ -94,7 +95,7 @@ restore(struct output *o, struct output_topic *state)
 	return (0);
 }
 
-/* The messages that are still withheld stay unacknowledged. */
+/* Discard a topic's withheld messages. They stay unacknowledged. */
 static void
 forget(struct output *o, struct output_topic *state)
 {

@@ -141,16 +141,24 @@ print_fields(const struct options *o, const struct topic *t,
 	return (p.lacks_key ? -1 : r);
 }
 
+/* Return true if a valid UTF-8 character is DEL, or a C0 or C1 control character. */
+static bool
+is_control(const uint8_t *p)
+{
+	return (*p < ' ' || *p == 0x7f || (*p == 0xc2 && p[1] < 0xa0));
+}
+
 /* Return true if `text` is UTF-8, and has no control character but tab, CR and ESC. */
 static bool
 is_line(struct bk_bytes text)
 {
 	for (size_t i = 0, n; i < text.len; i += n) {
 		const uint8_t *p = text.data + i;
+		const bool is_allowed =
+		    *p == '\t' || *p == '\r' || *p == '\033';
 
 		n = *p < 0x80 ? 1 : bk_utf8_length(p, text.len - i);
-		if (n == 0 || *p == 0x7f || (*p == 0xc2 && p[1] < 0xa0) ||
-		    (*p < ' ' && *p != '\t' && *p != '\r' && *p != '\033'))
+		if (n == 0 || (is_control(p) && !is_allowed))
 			return (false);
 	}
 	return (true);

@@ -22,7 +22,8 @@ consume(struct topic *t, uint64_t id)
 		bk_hub_consume(t->base.sub, id);
 }
 
-/* The messages that were read must not fill the window, or they would slow the reader. */
+/* Messages that were read but are not acknowledged yet must not fill the window, because
+ * the reader would then wait. */
 static void
 extend_window(const struct topic *t)
 {

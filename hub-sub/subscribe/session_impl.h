@@ -41,8 +41,8 @@ struct topic {
 	bool positioned;
 	unsigned busy; /* references that keep this struct from being freed */
 	unsigned worker_refs; /* number of references from worker.c */
-	uint32_t
-	    read; /* the messages that were read but are not acknowledged */
+	/* The number of messages that were read but are not acknowledged. */
+	uint32_t read;
 	bool draining; /* drain.c has the topic in a queue, or is querying it */
 	STAILQ_ENTRY(topic) drains;
 	/* The subscription's first unacknowledged message id before hub-sub

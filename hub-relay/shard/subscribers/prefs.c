@@ -76,7 +76,7 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->has_window = true;
 		merged->window = given->window;
 	}
-	/* The same goes for the mark of encryption. */
+	/* A read-only shard cannot store a change of `is_encrypted` either. */
 	if (opens && !s->is_read_only)
 		merged->is_encrypted = given->is_encrypted;
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));

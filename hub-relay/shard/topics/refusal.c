@@ -18,7 +18,8 @@ refusal_is_kept(const struct shard *s, struct bk_bytes name, uint32_t topic)
 	    remotes_any(s->hub->remotes));
 }
 
-/* The subscription of an Apache region only forwards messages, so it does not count. */
+/* Return true if a topic has subscriptions, and all accept only encrypted messages. The
+ * subscription of an Apache region only forwards messages, so it does not count. */
 static bool
 expects_encryption(const struct shard *s, uint32_t topic)
 {
@@ -36,9 +37,10 @@ expects_encryption(const struct shard *s, uint32_t topic)
 	return (expects);
 }
 
-/* A dead letter is exempt, because its job could otherwise never leave its queue. */
+/* Return true if a message is neither encrypted nor a dead letter. A dead letter is exempt,
+ * because its job could otherwise never leave its queue. */
 static bool
-needs_encryption(struct bk_bytes header)
+is_plain(struct bk_bytes header)
 {
 	return (header.len == 0 ||
 	    (!bk_hub_header_encrypted(header) &&
@@ -51,9 +53,9 @@ has_plain_message(const struct bk_hub_request *r)
 	struct bk_hub_message m = r->message;
 	struct bk_bytes rest = r->more;
 
-	for (uint32_t i = 0; i < r->nmore && !needs_encryption(m.header); i++)
+	for (uint32_t i = 0; i < r->nmore && !is_plain(m.header); i++)
 		bk_hub_item_take(&rest, &m);
-	return (needs_encryption(m.header));
+	return (is_plain(m.header));
 }
 
 enum bk_hub_refusal

@@ -20,7 +20,8 @@ bk_api_topic_steered(void *topic, enum bk_hub_steer action, struct bk_bytes ids)
 		s->inbox.is_current = false;
 }
 
-/* Give a message back if its topic is paused, and return whether it stays. */
+/* Give a message back to the hub if its topic is paused. Return true if it stays in the
+ * inbox instead. */
 static bool
 keep_or_return(void *subscription, const struct bk_item *item)
 {

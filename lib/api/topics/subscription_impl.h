@@ -32,8 +32,8 @@ struct bk_subscription {
 	bool is_pattern;
 	/* The last receipts that the application and the inbox have got. */
 	_Atomic uint64_t received, arrived;
-	uint64_t
-	    before_batch; /* The value of `received` before the latest batch. */
+	/* The value of `received` before the latest batch. */
+	uint64_t before_batch;
 	_Atomic bool discards; /* A topic has a stored filter or bound. */
 	struct bk_api_window window;
 	/* A pattern has its own hub client, and a topic uses the connection's. */
