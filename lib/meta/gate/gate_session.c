@@ -55,6 +55,8 @@ fail(struct meta_gate *m)
 static bool
 is_final(const struct meta_gate *m)
 {
+	if (m->cause == BK_EMOVED)
+		return (true);
 	if (m->session != 0 || m->cause == BK_ESTORE || m->cause == BK_ETIMEOUT)
 		return (false);
 	return (m->cause != BK_ETOOMANY || m->connect_deadline != BK_FOREVER);
@@ -139,6 +141,15 @@ objection(const struct meta_gate *m, const struct bk_gate_frame *f)
 		NULL);
 }
 
+/* Return whether the gate serves a complete cluster other than the session's, as after the
+ * restore of a backup. Only a restart, which a service gets by ending, can join it. */
+static bool
+is_other_cluster(const struct meta_gate *m, const struct bk_gate_frame *f)
+{
+	return (*f->instance != '\0' && !f->is_loading &&
+	    strncmp(f->instance, m->instance, sizeof(m->instance) - 1) != 0);
+}
+
 /* The watches of an earlier connection fire, because their events may be lost. */
 static void
 on_welcome(struct meta_gate *m, const struct bk_gate_frame *f)
@@ -148,7 +159,8 @@ on_welcome(struct meta_gate *m, const struct bk_gate_frame *f)
 
 	if (why != NULL) {
 		say_goodbye(m);
-		disconnect(m, BK_ESTORE, why);
+		disconnect(m, is_other_cluster(m, f) ? BK_EMOVED : BK_ESTORE,
+		    why);
 		return;
 	}
 	if (is_replaced) {
