@@ -38,9 +38,13 @@ ship() {
 	done
 }
 
+syslog() {
+	ssh web7 "echo $1 >/dev/tcp/127.0.0.1/5140"
+}
+
 await_lines() {
-	wait_until 300 has_lines app.web7 "$1"
-	wait_until 300 has_lines app.web8 "$1"
+	wait_until 120 has_lines app.web7 "$1"
+	wait_until 120 has_lines app.web8 "$1"
 }
 
 # bats test_tags=release
@@ -59,12 +63,11 @@ await_lines() {
 	await_lines 200
 	ssh logs bk-server revoke web8
 	admit web8
-	admit web8 old
-	ssh logs bk-server revoke old
-	admit web8
-	ssh web8 systemctl restart bk-ship@app
+	ssh logs 'bk-server admit old >/dev/null; bk-server revoke old'
 
-	ssh logs 'mkdir /srv/backup'
+	ssh web7 systemctl enable --now bk-listen.socket
+	syslog 1
+	wait_until 120 has_lines received.web7 1
 	ssh logs "$(display bk-server.8 'Restoring a single server' 1)"
 	ssh logs 'cp -a /srv/backup /srv/server-keys.tgz /mnt'
 	ship 201 300
@@ -72,10 +75,12 @@ await_lines() {
 	machines replace logs
 	set_up logs
 	ship 301 400
+	syslog 2
 	run -0 ssh logs "cp -a /mnt/backup /mnt/server-keys.tgz /srv
 	    $(display bk-server.8 'Restoring a single server' 2)"
 	[[ $output = *'admits web7'* && $output = *'admits web8'* && $output != *'admits old'* ]]
 	await_lines 400
+	wait_until 120 has_lines received.web7 2
 	ssh logs bk-server revoke web7
 	run -77 ssh web7 bk-add -m late other.web7
 }
