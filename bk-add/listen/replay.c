@@ -7,6 +7,7 @@
 #include "client/core/placement.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/recovery/recover.h"
+#include "client/name/shipper_state.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -16,7 +17,7 @@
 /* The search examines this many ledgers. Lines in older ones are stored again. */
 #define SEARCH_MAX 256
 
-/* The value of SAVED_LINES_KEY. */
+/* The value of BK_SAVED_LINES_KEY. */
 struct position {
 	int64_t file, first;
 };
@@ -88,7 +89,7 @@ skip_ledger(struct saved_file *f, struct backward *b)
 	int64_t last = b->meta.last_entry;
 	struct position at;
 	bool is_replay =
-	    bk_ledger_numbers_get(&b->meta, SAVED_LINES_KEY, &at, 2) == 2 &&
+	    bk_ledger_numbers_get(&b->meta, BK_SAVED_LINES_KEY, &at, 2) == 2 &&
 	    at.file == file_number(f);
 
 	if (!is_replay && b->at.ledger_id != f->ledger_id)
@@ -194,7 +195,7 @@ replay_describe(struct replay *p, struct bk_ledger_meta *m)
 	if (!replay_is_active(p))
 		return (BK_OK);
 	at.file = file_number(&p->files[p->current]);
-	return (bk_ledger_numbers_set(m, SAVED_LINES_KEY, &at, 2) == 0 &&
+	return (bk_ledger_numbers_set(m, BK_SAVED_LINES_KEY, &at, 2) == 0 &&
 		    bk_ledger_mark_line_times(m, 0) == 0 ?
 		BK_OK :
 		BK_ENOMEM);

@@ -7,9 +7,6 @@
 
 #include "client/ledger/writer/writer.h"
 
-/* The key of a ledger that holds the saved lines of bk-listen, from its first entry on. */
-#define SAVED_LINES_KEY "bk.saved"
-
 enum tracker_work {
 	WORK_NONE,
 	WORK_POSITION, /* The input has no new entry, but a newer position. */
