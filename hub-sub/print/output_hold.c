@@ -101,7 +101,9 @@ output_warn_held(const struct output *o)
 	if (o->nheld > 0)
 		bk_log(BK_LOG_WARNING,
 		    "standard output: the reader exited right after reading %zu "
-		    "messages, so they will be delivered again; use -c N to "
-		    "consume N messages, or --peek to consume none",
-		    o->nheld);
+		    "messages, so they will be delivered again%s",
+		    o->nheld,
+		    session_is_signalled(o->base.session) ?
+			"" :
+			"; use -c N to consume N messages, or --peek to consume none");
 }
