@@ -527,7 +527,8 @@ shard_patterns_match(const struct shard *s, struct bk_bytes topic)
 	const struct watcher *w;
 
 	LIST_FOREACH(w, &s->matching.watchers, next)
-		if (is_live(w) && patterns_match(&w->allowed, topic))
+		if (is_live(w) && !client_is_gone(w->client) &&
+		    patterns_match(&w->allowed, topic))
 			return (true);
 	return (patterns_match(&s->matching.stored, topic));
 }

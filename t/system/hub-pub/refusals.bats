@@ -42,6 +42,15 @@ refuses_plain() {
 	[ "$(stored t)" = third ]
 }
 
+@test "a pattern's temporary subscriber does not count after it has exited" {
+	one_shard
+	start sub hub-sub -c 1 --match 'n.*'
+	wait_until 60 hub-pub -m first n.1
+	await sub
+	# The hub notices the closed connection before it serves a later one.
+	run -66 hub-pub -m second n.2
+}
+
 @test "hub-pub goes on after a refusal, and saves exactly the refused lines" {
 	single_copy_cluster
 	start_hub h1 --shards 4
