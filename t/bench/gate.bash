@@ -12,21 +12,24 @@ start_gate() {
 	gate_pid=${pids[-1]}
 }
 
-# start_gated_server start_bookie|start_distant_bookie: sets $BK_CONFIG to the server's.
+# start_gated_server [BOOKIE_OPTION...]: sets $BK_CONFIG to the server's, and $bookie_port.
 start_gated_server() {
+	local bookie_options=("$@")
 	reset_servers
-	echo "127.0.0.1:* $("$bin/bk-bookied" --keygen "$dir/server.key")" >"$dir/peers"
+	BK_CONFIG=/dev/null
+	echo "* $("$bin/bk-bookied" --keygen "$dir/server.key")" >"$dir/peers"
 	printf '%s\n' "cluster local:$dir/store" "key-file $dir/server.key" \
 	    "peers-file $dir/peers" >"$dir/config"
 	BK_CONFIG=$dir/config
-	"$1" b1 "local:$dir/store"
+	start_bookie b1
+	bookie_port=${address#*:}
 	gate_port=$(t/lib/shell/free-port)
 	start_gate
 }
 
 # admit_sender NAME PORT: creates the machine's key, and its configuration NAME.conf.
 admit_sender() {
-	"$bin/bk-ledger" admit -q "$1" "$("$bin/bk-bookied" --keygen "$dir/$1.key")" ||
+	"$bin/bk-ledger" admit -q "$1" "$("$bin/bk-bookied" --keygen "$dir/$1.key")" >/dev/null ||
 	    die "bk-ledger admit"
 	printf '%s\n' "cluster bk://127.0.0.1:$2" "key-file $dir/$1.key" \
 	    "peers-file $dir/peers" >"$dir/$1.conf"
@@ -45,7 +48,10 @@ time_gated_lines() {
 gate_trip_rows() {
 	local routes=() proxy='' port delay=0 rtt=300
 	local -A elapsed
-	start_gated_server start_distant_bookie
+	port=$(t/lib/shell/free-port)
+	# As on a real server, the gate reaches the bookie through its Unix socket.
+	start_gated_server --advertise "127.0.0.1:$port" --listen "unix:$dir/socket"
+	routes+=("$port" "$bookie_port")
 	port=$(t/lib/shell/free-port)
 	routes+=("$port" "$gate_port")
 	admit_sender web "$port"
@@ -65,7 +71,7 @@ gate_trip_rows() {
 
 gate_bulk_rows() {
 	local log
-	start_gated_server start_bookie
+	start_gated_server
 	admit_sender web "$gate_port"
 	million_lines "$dir/large"
 	while next_round 5; do
@@ -104,7 +110,7 @@ gate_peak_mb() { awk '/^VmHWM/ { print $2 / 1024 }' "/proc/$gate_pid/status"; }
 
 gate_fleet_rows() {
 	local n began
-	start_gated_server start_bookie
+	start_gated_server
 	for ((n = 1; n <= gate_machines; n++)); do
 		admit_sender "m$n" "$gate_port"
 		: >"$dir/m$n.log"
@@ -123,7 +129,7 @@ gate_fleet_rows() {
 }
 
 measure_gate() {
-	local gate_port gate_pid
+	local gate_port gate_pid bookie_port
 	local -x BK_CONFIG
 	gate_trip_rows
 	gate_bulk_rows
