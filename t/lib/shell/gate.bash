@@ -18,6 +18,7 @@ new_gated_cluster() {
 }
 
 # start_gate [OPTION...]: starts the gate, always at the same port, and waits until it is ready.
+# shellcheck disable=SC2120 # the options are optional
 start_gate() {
 	start gate with_ready_fd gate.ready bk-gate --listen "127.0.0.1:${port[gate]}" \
 	    --ready-fd 5 "$@"

@@ -32,10 +32,10 @@ start_machine() {
 
 # send: gives ten more numbers to each program.
 send() {
-	seq $((sent + 1)) $((sent += 10)) >batch
-	tee -a input <batch >&7
-	socat -u OPEN:batch UNIX-CONNECT:socket
-	cat batch >>unpublished
+	seq $((sent + 1)) $((sent += 10)) >numbers
+	tee -a input <numbers >&7
+	socat -u OPEN:numbers UNIX-CONNECT:socket
+	cat numbers >>unpublished
 }
 
 has_all() {

@@ -115,7 +115,8 @@ copies() {
 	bk-ship -E 1 -W 1 -A 1 %f "$PWD/in/*"
 	start link wan -r 1200 -w 600 "$slow" "${port[gate]}"
 	wait_until 60 grep -q listening link.out
-	run -0 --separate-stderr on web bk-read -v --cluster "bk://127.0.0.1:$slow" --match '199*' -o '%s\n'
+	run -0 --separate-stderr on web bk-read -v --cluster "bk://127.0.0.1:$slow" \
+	    --match '199*' -o '%s\n'
 	[ "$output" = line ]
 	[[ $stderr != *'metadata store'* ]]
 }
