@@ -16,6 +16,8 @@
 /* Reading pauses while a client has this many calls in the store, or this much output. */
 #define CALLS_MAX 1024
 #define OUTPUT_HIGH ((size_t)256 << 10)
+/* A closed connection still sends this much, which suffices for an explanation. */
+#define CLOSING_OUTPUT 4096
 /* The most bytes that the connections of one limited key may have in buffers. */
 #define KEY_BUFFERS ((size_t)32 << 20)
 
@@ -66,8 +68,7 @@ gate_client_close(struct gate_client *c)
 	if (c->is_closed)
 		return;
 	detach(c);
-	bk_conn_push(c->peer.conn);
-	if (bk_conn_queued(c->peer.conn) > 0)
+	if (bk_conn_queued(c->peer.conn) > CLOSING_OUTPUT)
 		bk_conn_abort(c->peer.conn);
 	else
 		bk_conn_finish(c->peer.conn);

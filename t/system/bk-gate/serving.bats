@@ -42,6 +42,19 @@ copies() {
 	[[ $output = *'needs the settings key-file and peers-file'* ]]
 }
 
+@test "a key with too many sessions is told so, also over a distant link" {
+	new_gated_cluster
+	admit_machine web max-sessions=1
+	echo line >input
+	start shipper exec_on web bk-ship -F log.web input
+	wait_until 60 bk-ledger logs -q log.web
+	far=$(free_port)
+	start link wan -d 50 "$far" "${port[gate]}"
+	wait_until 60 grep -q listening link.out
+	run -75 on web bk-read --cluster "bk://127.0.0.1:$far" log.web
+	[[ $output = *'limit of sessions'*'max-sessions=1'* ]]
+}
+
 @test "a client tries the next address" {
 	new_gated_cluster
 	list_machine web
