@@ -86,3 +86,21 @@ has_more_lines() {
 	read_options=(--seal key)
 	acknowledged_lines_survive 4 -W 3 -A 3 --seal key
 }
+
+@test "readers, publishers and workers are never refused" {
+	load ../../lib/shell/gate
+	new_gated_cluster
+	start_hub h1 --ensemble 1
+	list_machine web own publish=jobs subscribe=jobs
+	seq 5 | on web bk-add --reuse-ledger app.web
+	on web bk-ledger close app.web
+	[ "$(on web bk-read --cursor cursor app.web)" = "$(seq 5)" ]
+	seq 6 7 | on web bk-add app.web
+	[ "$(on web bk-read --cursor cursor app.web)" = "$(seq 6 7)" ]
+	[ "$(on web bk-read --since 1h --match 'app.*' -o '%s\n')" = "$(seq 7)" ]
+	on web bk-ledger list app.web
+	on web hub-sub -c 0 -s worker jobs
+	on web hub-pub -m hello jobs
+	[ "$(on web hub-sub -c 1 -s worker jobs -- cat)" = hello ]
+	run -1 grep -E 'this key|may only append' gate.log b1.log
+}
