@@ -3,4 +3,4 @@
 # test: t/system/bk-gate/rules.bats
 # case: the record of a shipper belongs to its machine
 # expect: expected EACCESS for 'get
-/^check_owner(/,/^}/s/(has_logs || is_own_host(k->peer, r\.host))/(true || is_own_host(k->peer, r.host))/
+/^check_owner(/,/^}/s/if (has_logs && has_id(/if (has_id(/

@@ -3,4 +3,4 @@
 # test: t/unit/bookie/store/store_batches.c
 # case: a batch follows the rules for fences and duplicates as a whole
 # expect: a conflict with an entry log
-/^add_batch(/,/^}/s/|| overlaps_older(s, add, l, h)//
+/^add_batch(/,/^}/s/overlaps_older(s, add, l, h)/false/

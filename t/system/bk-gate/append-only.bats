@@ -35,10 +35,12 @@ load rules
 
 @test "a recovery add replaces no entry, whatever the digest" {
 	two_machines
-	open_ledger 'field digest 2'
-	answers EIO "load $open" "add $b1 $open r -1 1 $((now + 1000)) x"
-	new_ledger
-	has_lines '1 2 3 a b c'
+	open_ledger 'field digest 4'
+	# Without a digest, a payload of this length takes the place of an HMAC.
+	answers EIO "load $open" "add $b1 $open - 2 3 $((now + 2000)) original-twenty-byte" \
+	    "add $b1 $open r 1 3 $((now + 2000)) replaced-twenty-byte"
+	closes OK 3
+	has_lines '1 2 3 a b c original-twenty-byte'
 }
 
 @test "a repeated entry does not lower the stored LAC" {
