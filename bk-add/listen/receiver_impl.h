@@ -33,18 +33,19 @@ struct receiver {
 
 	struct saved_owner owner;
 	struct replay replay;
-	struct bk_buf
-	    arrivals; /* When the unstored entries arrived; see rescue.c. */
-	/* The latest entry for the writer, and the number of such entries. */
+	/* The arrival times of the unstored entries; see rescue.c. */
+	struct bk_buf arrivals;
+	/* The latest entry that was supplied to the writer, and the number of entries up
+	 * to it. The writer may not have taken it yet. */
 	struct bk_input_item last_item;
-	uint64_t returned;
+	uint64_t supplied;
 	/* The loop of the inputs if the run ends before it has reached the cluster. */
 	struct bk_loop *own_loop;
-	bool has_ended, had_rest;
+	bool has_ended, had_rest; /* save_rest() has run, and its result. */
 };
 
-/* Apply --with-sender to the entry. Return -1 if out of memory. */
-int receiver_add_prefix(struct receiver *r, struct bk_bytes prefix,
+/* Apply --line-time and --with-sender to the entry. Return -1 if out of memory. */
+int receiver_prepare_entry(struct receiver *r, struct bk_bytes prefix,
     struct bk_input_item *item);
 
 /* Note the monotonic arrival time of the entry that the writer gets next. It also applies to

@@ -19,14 +19,9 @@
 
 /* The value of BK_SAVED_LINES_KEY. */
 struct position {
-	int64_t file, first;
+	int64_t file;  /* The file's short id. */
+	int64_t first; /* The index of the ledger's first line in that file. */
 };
-
-static int64_t
-file_number(const struct saved_file *f)
-{
-	return ((int64_t)(f->id >> 2));
-}
 
 struct comparison {
 	struct bk_buf expected;
@@ -90,7 +85,7 @@ skip_ledger(struct saved_file *f, struct backward *b)
 	struct position at;
 	bool is_replay =
 	    bk_ledger_numbers_get(&b->meta, BK_SAVED_LINES_KEY, &at, 2) == 2 &&
-	    at.file == file_number(f);
+	    at.file == saved_file_short_id(f);
 
 	if (!is_replay && b->at.ledger_id != f->ledger_id)
 		return (false);
@@ -133,9 +128,10 @@ replay_search(struct replay *p, struct saved_owner *owner, struct bk_runtime *s)
 	enum bk_status status = BK_OK;
 
 	replay_fini(p);
-	if (owner->instance == NULL &&
-	    !bk_waiting_can_help(
-		status = bk_tree_instance(&s->tree, &owner->instance)))
+	if (owner->instance == NULL)
+		status = bk_tree_instance(&s->tree, &owner->instance);
+	/* If the instance id cannot be read, the cluster's URI identifies the files. */
+	if (!bk_waiting_can_help(status))
 		status = BK_OK;
 	if (status == BK_OK)
 		p->files = saved_files_open(owner, &p->n);
@@ -163,7 +159,8 @@ replay_next(struct replay *p, struct bk_input_item *item)
 		struct saved_line line;
 
 		if (saved_file_get(f, &line)) {
-			/* Without --line-time, each step back would start a ledger. */
+			/* Without --line-time, keep the times ascending, because
+			 * each earlier time would start a new ledger. */
 			p->last_ms = o->feed.input.framing.line_time ?
 			    line.time_ms :
 			    MAX(p->last_ms, line.time_ms);
@@ -194,7 +191,7 @@ replay_describe(struct replay *p, struct bk_ledger_meta *m)
 	p->needs_ledger = false;
 	if (!replay_is_active(p))
 		return (BK_OK);
-	at.file = file_number(&p->files[p->current]);
+	at.file = saved_file_short_id(&p->files[p->current]);
 	return (bk_ledger_numbers_set(m, BK_SAVED_LINES_KEY, &at, 2) == 0 &&
 		    bk_ledger_mark_line_times(m, 0) == 0 ?
 		BK_OK :

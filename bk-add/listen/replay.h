@@ -17,8 +17,8 @@ struct replay {
 	size_t n, current;
 	uint64_t stored; /* The stored lines of the current file. */
 	int64_t last_ms; /* The time of its latest line. */
-	bool
-	    needs_ledger; /* True if the current ledger is that of a finished file. */
+	/* True if the current ledger belongs to a finished file. */
+	bool needs_ledger;
 };
 
 /* Open the owner's files, and skip the lines that the log has. This blocks, and may be

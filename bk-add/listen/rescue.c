@@ -8,7 +8,6 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
-#include "bk-add/writer/append/time_order.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -61,7 +60,7 @@ rescue_note(struct receiver *r, const struct bk_input_item *item, int64_t time)
 	size_t n = count_arrivals(r);
 
 	r->last_item = *item;
-	r->returned = a.first + 1;
+	r->supplied = a.first + 1;
 	if (n > 0 && arrival_at(r, n - 1).time == time)
 		return (0);
 	if (n > 0)
@@ -82,15 +81,17 @@ save(struct rescue *s, const struct bk_split_entry *cut, int64_t arrived,
 	if (!has_own_time)
 		line.time_ms =
 		    bk_wall_ms() - (bk_clock_now() - arrived) / BK_MS;
-	if ((!s->has_file &&
-		saved_file_create(&s->file, &s->r->owner, s->ledger_id) ==
-		    -1) ||
-	    saved_file_put(&s->file, &line) == -1)
+	if (!s->has_file) {
+		s->has_file = true;
+		if (saved_file_create(&s->file, &s->r->owner, s->ledger_id) ==
+		    -1)
+			s->error = errno;
+	}
+	if (s->error == 0 && saved_file_put(&s->file, &line) == -1)
 		s->error = errno;
-	s->has_file = true;
 }
 
-/* Save the entries that the writer has taken. */
+/* Save the entries that were supplied to the writer. */
 static void
 save_pending(struct rescue *s)
 {
@@ -109,7 +110,7 @@ save_pending(struct rescue *s)
 		save(s, &cut, advance_to(r, i),
 		    item->ledger_id == s->ledger_id ? item->id : -1);
 	}
-	if (r->returned > end)
+	if (r->supplied > end)
 		save(s, &r->last_item.cut, advance_to(r, end), -1);
 }
 
@@ -117,9 +118,7 @@ static void
 save_unread(struct rescue *s, struct bk_input_item *item,
     struct bk_bytes prefix, int64_t arrived)
 {
-	if (s->r->f.o->feed.input.framing.line_time && item->cut.time.ms == 0)
-		item->cut.time = time_of_message(s->r->f.o, item->cut.payload);
-	if (receiver_add_prefix(s->r, prefix, item) == -1)
+	if (receiver_prepare_entry(s->r, prefix, item) == -1)
 		s->error = ENOMEM;
 	save(s, &item->cut, arrived, -1);
 }
@@ -176,8 +175,9 @@ rescue_run(struct receiver *r)
 	if (s.file.count > 0)
 		bk_log(BK_LOG_WARNING,
 		    "%s: saved %" PRIu64
-		    " lines in %s; start bk-listen again to store them",
-		    log, s.file.count, s.file.path);
+		    " line%s in %s; the next start of bk-listen stores the file",
+		    log, s.file.count, s.file.count == 1 ? "" : "s",
+		    s.file.path);
 	if (s.error != 0 && *dir == '\0')
 		bk_log(BK_LOG_ERROR,
 		    "%s: cannot save the remaining lines: no state directory; set XDG_STATE_HOME",

@@ -1,12 +1,9 @@
-/* saved_file.c - names, writes and reads the files of saved lines. */
+/* saved_file.c - writes and reads the files of saved lines. */
 #include "bk-add/listen/saved_file.h"
 
 #include "base/file/dir.h"
 #include "base/file/own_file.h"
-#include "base/file/path.h"
 #include "bk-add/writer/loss/loss.h"
-#include "config/opt/common.h"
-#include "connect/local.h"
 #include "crypto/encrypt.h"
 
 #include <errno.h>
@@ -26,55 +23,15 @@
 #define FLAG_SEALED 1
 #define HEADER_MAX (2 * PATH_MAX)
 #define RECORD_HEAD 28
-#define LOCAL "local:"
-
-void
-saved_owner_init(struct saved_owner *owner, const struct options *o)
-{
-	const char *unit = getenv("STATE_DIRECTORY"), *uri = bk_common.cluster;
-	char *user = bk_local_dir(), *cluster = owner->cluster;
-	size_t scheme = strlen(LOCAL), len = 0;
-
-	*owner = (struct saved_owner){.o = o};
-	if (unit != NULL && *unit == '/')
-		len = (size_t)snprintf(owner->dir, sizeof(owner->dir), "%.*s",
-		    (int)strcspn(unit, ":"), unit);
-	else if (user != NULL)
-		len = (size_t)snprintf(owner->dir, sizeof(owner->dir),
-		    "%s/listen", user);
-	if (len >= sizeof(owner->dir))
-		*owner->dir = '\0';
-	if (uri != NULL)
-		(void)snprintf(cluster, PATH_MAX, "%s", uri);
-	else if (user != NULL)
-		(void)snprintf(cluster, PATH_MAX, LOCAL "%s/store", user);
-	if (uri != NULL && strncmp(uri, LOCAL, scheme) == 0)
-		(void)bk_absolute_path(uri + scheme, cluster + scheme,
-		    PATH_MAX - scheme);
-	(void)snprintf(owner->prefix, sizeof(owner->prefix), "%08" PRIx32 ".",
-	    bk_crc32c(0, o->target, strlen(o->target)));
-	free(user);
-}
-
-/* Return the number in the name of one of the owner's files, or 0. */
-static unsigned long
-number_of(const struct saved_owner *owner, const char *name, char **rest)
-{
-	size_t len = strlen(owner->prefix);
-
-	if (strncmp(name, owner->prefix, len) != 0)
-		return (0);
-	return (strtoul(name + len, rest, 10));
-}
 
 /* A line is encrypted like an entry of a ledger that cannot exist. */
 static int64_t
 sealing_id(const struct saved_file *f)
 {
-	return (-2 - (int64_t)(f->id >> 2));
+	return (-2 - saved_file_short_id(f));
 }
 
-/* The checksum depends on the file, so that no payload can pass for a record. */
+/* The checksum starts from the file's id, so that a payload is never mistaken for a record. */
 static uint32_t
 checksum(const struct saved_file *f, const void *data, size_t len)
 {
@@ -136,29 +93,15 @@ int
 saved_file_create(struct saved_file *f, const struct saved_owner *owner,
     int64_t ledger_id)
 {
-	unsigned long last = 0;
-	const char *name;
-	DIR *dir;
-
 	*f = (struct saved_file){.owner = owner,
 	    .fd = -1,
 	    .ledger_id = ledger_id,
 	    .is_sealed = owner->o->params.keyring != NULL};
 	randombytes_buf(&f->id, sizeof(f->id));
-	if (bk_dir_make_anywhere(owner->dir) == -1 ||
-	    (dir = opendir(owner->dir)) == NULL)
+	f->fd = saved_owner_create(owner, f->path);
+	if (f->fd == -1 || flock(f->fd, LOCK_EX) == -1)
 		return (-1);
-	while (bk_dir_next(dir, &name) == 1)
-		last = MAX(last, number_of(owner, name, NULL));
-	(void)closedir(dir);
-	do {
-		(void)snprintf(f->path, sizeof(f->path), "%s/%s%lu", owner->dir,
-		    owner->prefix, ++last);
-		f->fd = open(f->path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
-		    0600);
-	} while (f->fd == -1 && errno == EEXIST);
-	return (
-	    f->fd == -1 || flock(f->fd, LOCK_EX) == -1 ? -1 : write_header(f));
+	return (write_header(f));
 }
 
 int
@@ -188,18 +131,26 @@ saved_file_put(struct saved_file *f, const struct saved_line *line)
 	return (0);
 }
 
+/* A failed write may have left a part of a record, so the file is truncated first. */
+static int
+make_durable(struct saved_file *f)
+{
+	if (ftruncate(f->fd, f->size) == -1 || write_header(f) == -1 ||
+	    fsync(f->fd) == -1)
+		return (-1);
+	return (bk_dir_sync_parent(f->path) == -1 && errno != EINVAL ? -1 : 0);
+}
+
 int
 saved_file_finish(struct saved_file *f)
 {
 	int error = 0;
 
-	if (f->fd != -1 && f->count == 0)
+	if (f->fd == -1)
+		return (0);
+	if (f->count == 0)
 		(void)unlink(f->path);
-	/* A failed write may have left a part of a record. */
-	else if (f->fd != -1 &&
-	    (ftruncate(f->fd, f->size) == -1 || write_header(f) == -1 ||
-		fsync(f->fd) == -1 ||
-		(bk_dir_sync_parent(f->path) == -1 && errno != EINVAL)))
+	else if (make_durable(f) == -1)
 		error = errno;
 	saved_file_close(f);
 	errno = error;
@@ -347,6 +298,24 @@ open_file(struct saved_file *f)
 	return (NULL);
 }
 
+static bool
+open_or_warn(struct saved_file *f, const struct saved_owner *owner,
+    const char *name)
+{
+	const char *why;
+
+	*f = (struct saved_file){.owner = owner};
+	(void)snprintf(f->path, sizeof(f->path), "%s/%s", owner->dir, name);
+	if ((why = open_file(f)) == NULL)
+		return (true);
+	if (*why != '\0')
+		bk_log(BK_LOG_WARNING,
+		    "%s: not storing the saved lines of %s: %s",
+		    owner->o->target, f->path, why);
+	saved_file_close(f);
+	return (false);
+}
+
 struct saved_file *
 saved_files_open(const struct saved_owner *owner, size_t *n)
 {
@@ -357,25 +326,10 @@ saved_files_open(const struct saved_owner *owner, size_t *n)
 
 	*n = 0;
 	for (int i = 0; i < count; i++) {
-		const char *name = names[i]->d_name, *why;
-		char *rest;
-
-		if (files != NULL && number_of(owner, name, &rest) > 0 &&
-		    *rest == '\0') {
-			struct saved_file *f = &files[*n];
-
-			*f = (struct saved_file){.owner = owner};
-			(void)snprintf(f->path, sizeof(f->path), "%s/%s",
-			    owner->dir, name);
-			if ((why = open_file(f)) == NULL)
-				++*n;
-			else
-				saved_file_close(f);
-			if (why != NULL && *why != '\0')
-				bk_log(BK_LOG_WARNING,
-				    "%s: not storing the saved lines of %s: %s",
-				    owner->o->target, f->path, why);
-		}
+		if (files != NULL &&
+		    saved_owner_has_name(owner, names[i]->d_name) &&
+		    open_or_warn(&files[*n], owner, names[i]->d_name))
+			++*n;
 		free(names[i]);
 	}
 	free(names);

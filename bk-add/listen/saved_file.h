@@ -5,20 +5,9 @@
 #ifndef ADD_SAVED_FILE_H
 #define ADD_SAVED_FILE_H
 
-#include "bk-add/writer/conf/options.h"
+#include "bk-add/listen/saved_owner.h"
 
-#include <limits.h>
 #include <sys/types.h>
-
-/* The log and the cluster to which files belong, and where those files are. */
-struct saved_owner {
-	const struct options *o;
-	char cluster[PATH_MAX]; /* The cluster's URI. */
-	char *instance; /* Its instance id, or NULL while that is unknown. */
-	char dir[PATH_MAX - NAME_MAX -
-	    1];          /* "" if there is no state directory. */
-	char prefix[24]; /* The start of the files' names. */
-};
 
 struct saved_line {
 	struct bk_bytes payload;
@@ -31,16 +20,22 @@ struct saved_file {
 	const struct saved_owner *owner;
 	char path[PATH_MAX];
 	int fd;
-	uint64_t id;       /* A random number. */
-	int64_t ledger_id; /* The ledger that had lines in flight, or -1. */
-	uint64_t total;    /* The number of lines that the header records. */
-	uint64_t count;    /* The lines that have been written or read. */
-	off_t start, offset, size;
+	uint64_t id;         /* A random number. */
+	int64_t ledger_id;   /* The ledger that had lines in flight, or -1. */
+	uint64_t total;      /* The number of lines that the header records. */
+	uint64_t count;      /* The lines that have been written or read. */
+	off_t start, offset; /* Where the first and the next record begin. */
+	off_t size;
 	bool is_sealed, is_damaged;
 	struct bk_buf buf;
 };
 
-void saved_owner_init(struct saved_owner *owner, const struct options *o);
+/* Return the file's id without two bits, so that it fits into signed fields. */
+static inline int64_t
+saved_file_short_id(const struct saved_file *f)
+{
+	return ((int64_t)(f->id >> 2));
+}
 
 /* Create the owner's next file. These three functions return 0, or -1 with errno. Call
  * saved_file_finish() even after a failure: it keeps the lines that were written. */

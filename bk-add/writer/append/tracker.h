@@ -38,7 +38,7 @@ struct tracker {
 	bool (*has_times)(void *arg);
 	/* Record that the `n` oldest pending entries are stored. */
 	void (*stored)(void *arg, size_t n);
-	/* Return whether the input has failed and has logged why. */
+	/* Return whether the input has failed and has logged why. May be NULL. */
 	bool (*has_failed)(void *arg);
 	/* Called when the log has been opened, and when an attempt to open it
 	 * has failed and will be repeated. May be NULL. */

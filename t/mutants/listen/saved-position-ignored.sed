@@ -3,4 +3,4 @@
 # test: t/system/bk-add/listen-saved.bats
 # case: a kill and a second outage during the replay neither lose nor repeat a line
 # expect: lines are lost or repeated
-s/at.file == file_number(f)/false/
+s/at.file == saved_file_short_id(f)/false/

@@ -119,7 +119,7 @@ s.sendall(open('input', 'rb').read())"
 	wait_until 60 grep -rqa sent b1
 	give_up
 	kill -CONT "${pid[b2]}"
-	grep 'saved 1 lines' receiver.log
+	grep 'saved 1 line' receiver.log
 	replay
 	has_no_files
 	holds sent
@@ -280,6 +280,19 @@ has_begun() {
 	save input --line-time
 	replay --line-time
 	holds 1600000100 --until @1600000500
+}
+
+@test "--line-time keeps the time of a saved datagram that did not fit into the window" {
+	listen_ready --line-time --window 1
+	stop b1
+	echo 1600000100 >"$udp"
+	echo 1600000200 >"$udp"
+	echo 1600000300 >"$udp"
+	curl -s -m 60 -o /dev/null "$url"
+	give_up
+	start_bookie b1
+	replay --line-time
+	holds '1600000100 1600000200 1600000300' --until @1600000500
 }
 
 lingers_after() {
