@@ -63,6 +63,12 @@ count_all(struct census *s, const struct bk_buf *names)
 	return (status);
 }
 
+static bool
+has_several_topics(const struct options *o)
+{
+	return (o->ntopics + o->npatterns + (o->list != NULL) > 1);
+}
+
 static void
 ask(const struct options *o, const char *amount)
 {
@@ -76,9 +82,7 @@ ask(const struct options *o, const char *amount)
 		    "to look at messages without discarding any, use --peek");
 	bk_confirm(false, "discard %s unacknowledged messages of %.*s%s",
 	    amount, (int)bk_buf_len(&whose), (const char *)bk_buf_head(&whose),
-	    o->ntopics + o->npatterns + (o->list != NULL) > 1 ?
-		" and other topics" :
-		"");
+	    has_several_topics(o) ? " and other topics" : "");
 	bk_buf_fini(&whose);
 }
 
@@ -128,7 +132,7 @@ warn_if_filtered(const struct loss *l, struct bk_bytes topic, bool has_others)
 		    l->is_upper_bound ? "up to " : "", l->filtered, l->backlog);
 }
 
-/* One answer holds for all topics. */
+/* Warn if --where may discard messages of the topic, and ask once for all topics. */
 static void
 check_filter(const struct options *o, const struct topic *t,
     const struct bk_hub_response *position)
@@ -177,8 +181,9 @@ check_topic(const struct options *o, const struct topic *t,
 			check_filter(o, t, position);
 		return (0);
 	}
-	if (status == BK_OK ? !may_lose(o, position) :
-			      unless_harmless(status) == BK_OK)
+	if (status == BK_OK && !may_lose(o, position))
+		return (0);
+	if (status != BK_OK && unless_harmless(status) == BK_OK)
 		return (0);
 	bk_log(BK_LOG_ERROR,
 	    "%.*s: %s: cannot count the messages that would be discarded; use -y to confirm",
@@ -243,7 +248,7 @@ examine(const struct options *o, const struct bk_buf *names,
 	if (!o->yes)
 		return (ask_if_lost(&s.loss));
 	warn_if_filtered(&s.loss, bk_text_bytes(options_first_name(o)),
-	    o->ntopics + o->npatterns + (o->list != NULL) > 1);
+	    has_several_topics(o));
 	return (0);
 }
 

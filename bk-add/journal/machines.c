@@ -1,4 +1,4 @@
-/* machines.c - counts the machines that have recently written to a journal. */
+/* machines.c - finds out whether several machines have recently written to a journal. */
 #include "bk-add/journal/machines.h"
 
 #include "base/log/log.h"
@@ -19,7 +19,7 @@ is_recent(const struct stamp *entry)
 
 /* Return whether the filters allow only one machine id or host name. */
 static bool
-selects_one(const struct journal_operands *operands)
+selects_one_machine(const struct journal_operands *operands)
 {
 	size_t ids = 0, hosts = 0;
 
@@ -93,7 +93,7 @@ machines_check(const struct outline *o, struct journalctl *c, const char *log)
 	if (!o->has_several_machines &&
 	    (c->operands->names_files || c->operands->merges))
 		count = count_clones(o);
-	else if (o->has_several_machines && !selects_one(c->operands))
+	else if (o->has_several_machines && !selects_one_machine(c->operands))
 		status = count_machines(c, &count);
 	if (status != BK_OK || count <= 1)
 		return (status);

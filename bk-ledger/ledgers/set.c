@@ -83,23 +83,39 @@ log_quorum_apply(int64_t ensemble, int64_t write, int64_t ack,
 }
 
 static bool
-asks(void)
+needs_confirmation(void)
 {
 	return (!opt.yes && !opt.dry_run);
 }
 
 static bool
-is_refused(void)
+cannot_confirm(void)
 {
-	return (asks() && !bk_can_confirm());
+	return (needs_confirmation() && !bk_can_confirm());
 }
 
-/* Return `limit` if it is stricter than the stored one, or else 0 for no limit. A dry
- * run also reports what the stored limits are about to delete. */
+/* Return `limit` if it is stricter than the stored one, or else 0 for no limit.
+ * A dry run also reports what the stored limits are about to delete. */
 static int64_t
 limit_to_preview(int64_t limit, int64_t stored)
 {
 	return (opt.dry_run || stored == 0 || limit < stored ? limit : 0);
+}
+
+static enum bk_status
+measure_loss(struct bk_runtime *s, const char *name,
+    const struct bk_chain *stored, struct amount *a)
+{
+	struct bk_chain c = *stored;
+	struct bk_retention limits = {0};
+
+	log_settings_apply(&opt.settings, &c);
+	limits.age_ms = limit_to_preview(c.keep_age_ms, stored->keep_age_ms);
+	limits.bytes = limit_to_preview(c.keep_bytes, stored->keep_bytes);
+	limits.count = limit_to_preview(c.keep_count, stored->keep_count);
+	if (limits.age_ms > 0 || limits.bytes > 0 || limits.count > 0)
+		return (truncate_preview(s, name, &limits, a));
+	return (BK_OK);
 }
 
 /* Say how much of a log the new limits delete at once. */
@@ -107,30 +123,16 @@ static int
 preview_log(struct bk_runtime *s, const struct bk_operand *t)
 {
 	struct amount a = {0};
-	struct bk_chain stored, c;
+	struct bk_chain stored;
 	enum bk_status status = named_log_chain(s, t->text, &stored);
 
-	if (status == BK_OK) {
-		struct bk_retention limits;
-
-		c = stored;
-		log_settings_apply(&opt.settings, &c);
-		limits =
-		    (struct bk_retention){.age_ms =
-					      limit_to_preview(c.keep_age_ms,
-						  stored.keep_age_ms),
-			.bytes =
-			    limit_to_preview(c.keep_bytes, stored.keep_bytes),
-			.count =
-			    limit_to_preview(c.keep_count, stored.keep_count)};
-		if (limits.age_ms > 0 || limits.bytes > 0 || limits.count > 0)
-			status = truncate_preview(s, t->text, &limits, &a);
-	}
+	if (status == BK_OK)
+		status = measure_loss(s, t->text, &stored, &a);
 	if (status != BK_OK)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot tell what the new limits will delete: %s",
 		    t->text, bk_runtime_status_text(s, status));
-	else if (a.ledgers > 0 && !is_refused())
+	else if (a.ledgers > 0 && !cannot_confirm())
 		bk_log(BK_LOG_WARNING, "%s: the new limits %s delete %s",
 		    t->text, opt.dry_run ? "would" : "will", amount_text(&a));
 	selected.ledgers += a.ledgers;
@@ -149,7 +151,7 @@ needs_preview(void)
 	const struct log_settings *s = &opt.settings;
 
 	return ((s->keep_size > 0 || s->keep_time > 0 || s->keep_count > 0) &&
-	    (opt.dry_run || asks() || bk_announces()));
+	    (opt.dry_run || needs_confirmation() || bk_announces()));
 }
 
 static int
@@ -191,11 +193,12 @@ update_all(struct bk_runtime *s, char **names, int n)
 	status = bk_operands_check(s, names, n, bk_operand_exists);
 	if (status == EX_OK && needs_preview())
 		status = bk_operands_check(s, names, n, preview_log);
-	if (status == EX_OK && uncounted != NULL && is_refused())
+	if (status == EX_OK && uncounted != NULL && cannot_confirm())
 		return (bk_refuse_uncounted(uncounted));
-	if (status == EX_OK && deletes && asks())
-		operand_confirm(is_refused() ? "delete the oldest entries of" :
-					       "change the limits of",
+	if (status == EX_OK && deletes && needs_confirmation())
+		operand_confirm(cannot_confirm() ?
+			"delete the oldest entries of" :
+			"change the limits of",
 		    names, n, amount_text(&selected));
 	if (status == EX_OK && !opt.dry_run)
 		status = bk_operands_apply(s, names, n, update_log);

@@ -314,11 +314,11 @@ bk_journal_read_carried(const struct bk_ledger_meta *m,
 static enum bk_status
 carry_key(const struct bk_custom *key, struct bk_ledger_meta *next)
 {
-	return (key == NULL ||
-		    bk_ledger_meta_set_custom(next, BK_JOURNAL_CARRIED_KEY,
-			key->value, key->len) == 0 ?
-		BK_OK :
-		BK_ENOMEM);
+	if (key != NULL &&
+	    bk_ledger_meta_set_custom(next, BK_JOURNAL_CARRIED_KEY, key->value,
+		key->len) != 0)
+		return (BK_ENOMEM);
+	return (BK_OK);
 }
 
 enum bk_status
