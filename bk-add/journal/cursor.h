@@ -37,6 +37,7 @@ struct journal_progress {
 	 * position at that entry. */
 	bool has_moved;
 	struct bk_journal_position shipped;
+	bool was_found; /* True if the search found a position in the log. */
 };
 
 /* Search the log for the position, blocking. */

@@ -102,6 +102,19 @@ survives() {
 }
 
 # bats test_tags=extra
+@test "a log with only notes counts as new, but one with a carried position continues" {
+	put a a a 1
+	bk-journal old -- -D journal
+	bk-add -m note old
+	bk-ledger truncate -y --count 1 old
+	bk-add -m note notes
+	put b b b 2
+	run -0 bk-journal old -- -D journal
+	[ "$(messages old)" = m2 ]
+	run -64 bk-journal notes -- -D journal
+}
+
+# bats test_tags=extra
 @test "a new log is refused for machines that share an id" {
 	put a a a 1 3
 	put b a b 2 4
