@@ -30,6 +30,8 @@ struct receiver {
 	struct bk_buf prefixed; /* The current entry with --with-sender. */
 	uint64_t stored;
 	bool was_open, is_stopping, has_lost_input, is_out_of_memory;
+	bool
+	    lacks_key; /* The log was encrypted at the start, and --seal is missing. */
 
 	struct saved_owner owner;
 	struct replay replay;

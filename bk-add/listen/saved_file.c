@@ -99,9 +99,7 @@ saved_file_create(struct saved_file *f, const struct saved_owner *owner,
 	    .is_sealed = owner->o->params.keyring != NULL};
 	randombytes_buf(&f->id, sizeof(f->id));
 	f->fd = saved_owner_create(owner, f->path);
-	if (f->fd == -1 || flock(f->fd, LOCK_EX) == -1)
-		return (-1);
-	return (write_header(f));
+	return (f->fd == -1 ? -1 : write_header(f));
 }
 
 int
@@ -271,7 +269,8 @@ read_header(struct saved_file *f)
 		"it belongs to another cluster or log");
 }
 
-/* Return NULL, or why the file cannot be used, or "" if another process is using it. */
+/* Return NULL, or why the file cannot be used, or "" if it is skipped without a further
+ * warning, for example because another process is using it. */
 static const char *
 open_file(struct saved_file *f)
 {
@@ -287,9 +286,15 @@ open_file(struct saved_file *f)
 			strerror(errno));
 	if (!S_ISREG(st.st_mode) || st.st_uid != geteuid())
 		return ("it is not a regular file of this user");
-	if ((f->size = st.st_size) == 0 ||
-	    bk_own_file_at(f->fd, AT_FDCWD, f->path) == 0)
+	if (bk_own_file_at(f->fd, AT_FDCWD, f->path) == 0)
 		return ("");
+	if ((f->size = st.st_size) == 0) {
+		loss_warn(
+		    "%s: %s is empty, so a crash has lost its saved lines; removing it",
+		    f->owner->o->target, f->path);
+		(void)unlink(f->path);
+		return ("");
+	}
 	if ((why = read_header(f)) != NULL)
 		return (why);
 	if (read_record(f, &line) == BK_ENOKEY)

@@ -2,6 +2,7 @@
 #include "bk-add/listen/saved_owner.h"
 
 #include "base/file/dir.h"
+#include "base/file/own_file.h"
 #include "base/file/path.h"
 #include "config/opt/common.h"
 #include "connect/local.h"
@@ -12,6 +13,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/param.h>
 
 #define LOCAL "local:"
@@ -80,6 +82,25 @@ saved_owner_has_name(const struct saved_owner *owner, const char *name)
 	return (number_of(owner, name, &rest) > 0 && *rest == '\0');
 }
 
+/* Another process removes an empty file that is not locked yet. That fails with EEXIST
+ * too, so that the caller tries the next name. */
+static int
+create_locked(const char *path)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int error = EEXIST;
+
+	if (fd == -1)
+		return (-1);
+	if (flock(fd, LOCK_EX) == -1)
+		error = errno;
+	else if (bk_own_file_at(fd, AT_FDCWD, path) != 0)
+		return (fd);
+	bk_own_file_remove(fd, AT_FDCWD, path);
+	errno = error;
+	return (-1);
+}
+
 int
 saved_owner_create(const struct saved_owner *owner, char path[PATH_MAX])
 {
@@ -97,7 +118,7 @@ saved_owner_create(const struct saved_owner *owner, char path[PATH_MAX])
 	do {
 		(void)snprintf(path, PATH_MAX, "%s/%s%lu", owner->dir,
 		    owner->prefix, ++last);
-		fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		fd = create_locked(path);
 	} while (fd == -1 && errno == EEXIST);
 	return (fd);
 }

@@ -19,7 +19,7 @@ struct saved_owner {
 void saved_owner_init(struct saved_owner *owner, const struct options *o);
 /* Return whether a file of this name in the owner's directory is meant for its log. */
 bool saved_owner_has_name(const struct saved_owner *owner, const char *name);
-/* Create an empty file with the next number. Return its descriptor, or -1 with errno. */
+/* Create and lock an empty file with the next number. Return its descriptor, or -1 with errno. */
 int saved_owner_create(const struct saved_owner *owner, char path[PATH_MAX]);
 
 #endif

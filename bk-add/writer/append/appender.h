@@ -12,12 +12,14 @@
 struct appender;
 
 /* Start opening the log or ledger; the result goes to bk_ingest_opened().
- * `tracker` is NULL except in bk-ship and bk-journal; `input` is its argument.
+ * `tracker` is NULL in bk-add; `input` is its argument.
  * Return NULL if out of memory. */
 struct appender *appender_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed, struct waiting *waiting,
     const struct tracker *tracker, void *input);
 void appender_free(struct appender *a);
+/* Return the status of the latest failure, or BK_OK. */
+enum bk_status appender_status(const struct appender *a);
 /* The callback `failed` of the runtime, for the appender `arg`. The appender
  * gives up if the store is embedded, because its bookies then exit too. */
 void appender_store_failed(void *arg, enum bk_status status);

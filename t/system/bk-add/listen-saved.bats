@@ -195,6 +195,61 @@ has_begun() {
 }
 
 # bats test_tags=quick
+@test "without the key of a sealed log, nothing is saved, and an inherited socket stays unread" {
+	bk-ledger keygen key
+	bk-add --seal key -m first in
+	run python3 -c "import socket, subprocess
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.bind(('127.0.0.1', 0))
+s.sendto(b'secret', s.getsockname())
+command = 'exec 3<&0 </dev/null; LISTEN_PID=\$\$ LISTEN_FDS=1 exec bk-listen in -'
+print(subprocess.call(command, shell=True, stdin=s, timeout=60))
+s.setblocking(False)
+print(s.recv(100).decode())"
+	[[ ${lines[0]} = *'give the key with --seal'* && ${lines[*]:1} = '77 secret' ]] ||
+	    fail "the socket was read: $output"
+	[ ! -e "$XDG_STATE_HOME/bk/listen" ]
+}
+
+# bats test_tags=quick
+@test "a waiting receiver saves nothing if the log has become sealed" {
+	bk-ledger keygen key
+	mkfifo pipe
+	exec 7<>pipe
+	start writer bk-add in pipe 7>&-
+	echo first >&7
+	wait_until 60 is_stored first
+	listen
+	wait_until 60 grep -q waiting receiver.log
+	echo secret >"$udp"
+	curl -s -m 60 -o /dev/null "$url"
+	suspend_process receiver
+	stop writer
+	bk-add --seal key -m second in
+	kill -CONT "${pid[receiver]}"
+	await receiver
+	[ "$status" -eq 77 ]
+	[ ! -e "$saved" ] || fail 'the line was saved unencrypted'
+	grep 'received input that is not stored' receiver.log
+}
+
+@test "an empty file is reported and removed, unless it is locked" {
+	local file
+	echo line >input
+	save input
+	file=$(echo "$saved"/*)
+	: >"$file"
+	exec 7<"$file"
+	flock 7
+	replay
+	[ -e "$file" ]
+	flock -u 7
+	replay
+	grep "$file is empty" receiver.log
+	has_no_files
+}
+
+# bats test_tags=quick
 @test "another log or cluster leaves the file alone, but a moved cluster stores it" {
 	local ours=$BK_CLUSTER
 	echo line >input
