@@ -19,7 +19,7 @@ struct selection {
 	bool reported_expired; /* Expired ledgers have been reported. */
 	bool deleted;      /* The matched log has been reported as deleted. */
 	bool bad_position; /* The position of --from is not in the log. */
-	/* The last ledger has entries that its writer has left unconfirmed. */
+	/* Whether the last ledger has unconfirmed entries, and whether its writer is dead. */
 	enum bk_ledger_end last_end;
 	/* True if reading was stopped before this log or ledger had a position
 	 * to save in the cursor file. */

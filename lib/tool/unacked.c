@@ -95,7 +95,7 @@ set_aside(const char *path)
 	if (result == 0)
 		bk_log(BK_LOG_WARNING,
 		    "%s: renamed to %s, because it holds input that an earlier "
-		    "run did not store; resend that file unless you have, and then remove it",
+		    "run did not store; resend that file unless you have already done so, and then remove it",
 		    path, name);
 	else
 		bk_log(BK_LOG_WARNING,

@@ -45,7 +45,7 @@ enum bk_status bk_position_measure(struct bk_client *c, int64_t id,
 #define BK_JOURNAL_KEY "bk.journal"
 /* The position, in a ledger that has the entries of another program. */
 #define BK_JOURNAL_CARRIED_KEY "bk.journal.carried"
-/* How many of a listener's saved lines are stored. */
+/* The key of a ledger that holds the saved lines of bk-listen, from its first entry on. */
 #define BK_SAVED_LINES_KEY "bk.saved"
 #define BK_CURSOR_SIZE 256
 #define BK_JOURNAL_BOOTS 1024

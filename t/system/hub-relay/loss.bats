@@ -74,7 +74,7 @@ is_forgotten() {
 	seq 5 | hub-pub bounded
 	hub-pub --keep 4 kept
 	seq 5 | hub-pub kept
-	publish_numbered filler 1 20000
+	BK_LOSSY=1 publish_numbered filler 1 20000
 	restart_hub
 	local oldest=$newest
 	hub-pub --lossy -m lost other
