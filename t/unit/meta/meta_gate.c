@@ -357,7 +357,7 @@ test_other_cluster(void)
 	is_int(meta_set(&local, "/ledgers/INSTANCEID", "other", BK_ANY_VERSION),
 	    BK_OK, "change the instance id");
 	gate_process_start(&gate);
-	is_int(meta_sync(&c), BK_ESTORE, "calls fail");
+	is_int(meta_sync(&c), BK_EMOVED, "calls fail");
 	is_int(c.nstates[BK_META_NEW_SESSION], 0, "no new session is used");
 	meta_client_close(&c);
 }
