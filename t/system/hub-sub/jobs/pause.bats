@@ -207,7 +207,7 @@ with bk.connect().work("t", "x", window=3) as worker:
 	printf '%s m\n' c.eu.1 c.us.1 | hub-pub -i '%t %s'
 	stop h1 KILL
 	start_hub h1
-	printf '%s m\n' c.eu.2 c.eu.vip c.us.slow d.slow | hub-pub -i '%t %s'
+	printf '%s m\n' c.eu.2 c.eu.vip c.us.slow d.slow | hub-pub --lossy -i '%t %s'
 	[ "$(paused_topics)" = 'c.eu.1 c.eu.2 c.us.slow' ]
 	run -66 sub -s x --lag d.slow
 	sub -s x --resume --match 'c.eu.*'
