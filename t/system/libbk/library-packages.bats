@@ -50,7 +50,9 @@ during_outage() {
 	resume_scenario caller
 	await_step caller interrupted
 	kill -CONT "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[h1]}"
-	finish_scenario caller
+	resume_scenario caller
+	await caller
+	[ "$status" -eq "${exits:-0}" ] || fail "$(<caller.out)"
 }
 
 @test "pip installs the package from a git URL, and its README's example runs" {
@@ -71,7 +73,8 @@ during_outage() {
 }
 
 @test "Ctrl-C interrupts each kind of call in Python" {
-	during_outage python3 "$python_scenario" outage
+	# An interrupted "with" block abandons an entry.
+	exits=120 during_outage python3 "$python_scenario" outage
 }
 
 @test "a Python signal handler can close a handle at any line of a call that uses it" {
@@ -211,7 +214,7 @@ has_hundred() {
 }
 
 @test "each kind of call in bk.aio can be cancelled, and waiting tasks take no threads" {
-	during_outage python3 "$bindings/use_aio.py" outage
+	exits=120 during_outage python3 "$bindings/use_aio.py" outage
 	[ "$(bk-read --recover closing)" = kept ]
 	grep '^bk: abandoned 1 message ' caller.log
 }
