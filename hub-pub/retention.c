@@ -81,9 +81,18 @@ confirm_expiry(const struct options *o, struct bk_hubs **hubs, struct result *r)
 	e = expiry_predict(o, *hubs, &r->topic);
 	if (e.released == 0)
 		return (BK_OK);
-	bk_hubs_close(*hubs);
-	if (e.is_uncounted && !bk_can_confirm())
+	if (e.is_uncounted && !bk_can_confirm()) {
+		/* Repeating the stored rule shows whether -y would help. */
+		const struct bk_hub_request repeat =
+		    {.type = BK_HUB_REQ_SET_RETENTION,
+			.topic = request.topic,
+			.keep = r->topic.keep};
+
+		if (query(*hubs, &repeat, r) == BK_EACCESS)
+			return (BK_EACCESS);
 		exit(bk_refuse_uncounted(o->topic));
+	}
+	bk_hubs_close(*hubs);
 	(void)bk_put_escaped(&name, request.topic);
 	bk_confirm(false,
 	    "delete %s%" PRIu64 " of the %" PRIu64 " retained messages of %.*s",

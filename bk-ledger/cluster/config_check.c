@@ -7,6 +7,7 @@
 #include "base/log/log.h"
 #include "client/hub/hub.h"
 #include "crypto/digest.h"
+#include "crypto/rights.h"
 #include "daemon/settings/advertise.h"
 #include "format/split/framing.h"
 #include "loop/listen/listen.h"
@@ -84,6 +85,8 @@ check_text(const char *name, const char *text)
 		return (check_cluster(text));
 	if (strcmp(name, "digest") == 0 && bk_digest_parse(text, &digest) == -1)
 		return ("expected crc32c, crc32, hmac or dummy");
+	if (strcmp(name, "host") == 0 && !bk_host_name_valid(text))
+		return ("not a host name");
 	if (strcmp(name, "hub") == 0)
 		return (check_hubs(text));
 	if (strcmp(name, "id") == 0 && !bk_bookie_id_strict(text))

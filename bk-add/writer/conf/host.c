@@ -1,12 +1,10 @@
 /* host.c - provides the host name, which --host can replace. */
 #include "bk-add/writer/conf/host.h"
 
-#include <limits.h>
-#include <string.h>
-#include <unistd.h>
+#include "crypto/rights.h"
 
-#define HOST_CHARACTERS \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+#include <limits.h>
+#include <unistd.h>
 
 static const char *replacement;
 
@@ -24,10 +22,8 @@ host_name(void)
 bool
 host_set_name(const char *name)
 {
-	size_t len = strspn(name, HOST_CHARACTERS);
-
 	/* After an unset shell variable, the next option would become the name. */
-	if (len == 0 || len > HOST_MAX || name[len] != '\0' || *name == '-')
+	if (!bk_host_name_valid(name))
 		return (false);
 	replacement = name;
 	return (true);

@@ -4,8 +4,6 @@
 
 #include <stdbool.h>
 
-#define HOST_MAX 64
-
 /* Return the name that host_set_name() has set, or else the system's host name. */
 const char *host_name(void);
 /* Replace the system's host name. `name` must stay allocated. Return false if it is
