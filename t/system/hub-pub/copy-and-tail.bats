@@ -9,6 +9,9 @@ load ../../lib/shell/hubs
 load ../../lib/shell/subs
 load ../../lib/shell/jobs
 
+# --peek and -n read what a topic has stored, even if it has no subscriber.
+export BK_LOSSY=1
+
 contents() {
 	sub --peek -o '%h|%s{hex}\n' "$1" | sha256sum
 }

@@ -63,7 +63,7 @@ has_published() {
 	kill -CONT "${pid[b1]}"
 	sed -i 's/publish=.*/publish=t/' peers
 	"${hub[@]}"
-	wait_until 60 grep 'dead: permission denied; message 1 .* stays unacknowledged' a.log
+	wait_until 60 grep 'dead: permission denied: .* right .publish.; message 1 .* stays unacknowledged' a.log
 	lag_is 1
 }
 

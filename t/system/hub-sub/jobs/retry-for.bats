@@ -72,7 +72,7 @@ jobs_are() { [ "$(sub -s x --list -o '%i %e %d\n' t | paste -sd,)" = "$1" ]; }
 	with_own_clock one_shard
 	publish_backlog 1
 	fail_once
-	hub-pub --at "$(date -Is -d '2 days')" -qm dated u
+	hub-pub --lossy --at "$(date -Is -d '2 days')" -qm dated u
 	set_clock 10 0
 	wait_until 60 prints_nothing hub-pub --list u
 	fail_once
