@@ -5,6 +5,7 @@
 
 #include "base/log/log.h"
 #include "base/text/text.h"
+#include "client/name/named_log.h"
 #include "config/opt/common.h"
 
 #include <bsd/string.h>
@@ -23,6 +24,7 @@ static struct {
 } opt;
 
 struct request {
+	struct bk_client *client;
 	const char *name;
 	uint8_t key[BK_PUBLIC_KEY];
 	char rights[BK_ADMITTED_RIGHTS_MAX + 1];
@@ -86,11 +88,55 @@ conflicts(const struct request *r, const struct bk_admitted *l)
 	return (true);
 }
 
+/* Refuse the request if the revoked machine `other` still has a log. */
+static enum bk_status
+check_logs_of(struct request *r, const char *other, const struct bk_node *logs)
+{
+	char own[] = "own";
+	const char *mistake = NULL;
+	struct bk_rights rights;
+
+	if (bk_rights_parse_for(&rights, other, own, &mistake) == -1)
+		return (BK_ENOMEM);
+	for (size_t i = 0; r->refusal == EX_OK && i < logs->nchildren; i++) {
+		if (!bk_rights_allow(&rights, BK_MAY_READ,
+			bk_text_bytes(logs->children[i])))
+			continue;
+		bk_log(BK_LOG_ERROR,
+		    "%s: its logs would overlap those of the revoked machine %s, such as %s; choose another name, or delete those logs",
+		    r->name, other, logs->children[i]);
+		r->refusal = EX_CANTCREAT;
+	}
+	bk_rights_fini(&rights);
+	return (r->refusal == EX_OK ? BK_OK : BK_EINVAL);
+}
+
+/* The logs of a revoked machine outlast its keys, and must not pass to another name. */
+static enum bk_status
+check_revoked_names(struct request *r, const struct bk_admitted *l)
+{
+	enum bk_status status = BK_OK;
+	struct bk_node logs = {0};
+
+	for (size_t i = 0; status == BK_OK && i < l->nrevoked; i++) {
+		const char *other = l->revoked[i].name;
+
+		if (strcmp(other, r->name) == 0 ||
+		    !bk_own_logs_overlap(other, r->name))
+			continue;
+		if ((status = bk_named_logs_list(r->client, &logs)) == BK_OK)
+			status = check_logs_of(r, other, &logs);
+		bk_node_fini(&logs);
+	}
+	return (status);
+}
+
 static enum bk_status
 edit(void *arg, struct bk_admitted *l)
 {
 	struct request *r = arg;
 	const struct bk_admitted_key *newest = bk_admitted_newest(l, r->name);
+	enum bk_status status;
 
 	if (opt.only_rights && newest == NULL) {
 		bk_log(BK_LOG_ERROR, "%s: no such machine is admitted",
@@ -101,6 +147,8 @@ edit(void *arg, struct bk_admitted *l)
 	}
 	if (r->refusal != EX_OK)
 		return (BK_EINVAL);
+	if (newest == NULL && (status = check_revoked_names(r, l)) != BK_OK)
+		return (status);
 	if (!r->has_rights)
 		(void)strlcpy(r->rights,
 		    newest != NULL ? newest->rights : "own", sizeof(r->rights));
@@ -129,6 +177,7 @@ admit(struct bk_runtime *s, struct request *r)
 		    "daemons that use ZooKeeper directly ignore admitted keys; connect through a gate, or list the key in the peers files");
 		return (EX_CONFIG);
 	}
+	r->client = &s->client;
 	status = admission_update(&s->tree, edit, r, &l);
 	version = l.version;
 	bk_admitted_fini(&l);
@@ -198,8 +247,7 @@ command_admit(int argc, char **argv)
 	    {0, "rights", BK_OPT_FLAG, .value = &opt.only_rights,
 		.help = "take no KEY, and only replace the rights"},
 	    {0, "test", BK_OPT_TEXT, .value = &opt.test, .arg = "NAME",
-		.help =
-		    "take no KEY; test if the rights cover this log"},
+		.help = "take no KEY; test if the rights cover this log"},
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};

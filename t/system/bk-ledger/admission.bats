@@ -89,6 +89,23 @@ is_refused() {
 	[ "$(bk-ledger admit)" = $'a.c\town\na_b\town' ]
 }
 
+@test "a name that overlaps a revoked one is refused while that one has logs" {
+	admit a db1.example.com
+	as a bk-add -m secret secret.db1.example.com
+	bk-ledger revoke db1.example.com
+	run -73 admit b db1
+	[[ $output = *'revoked machine db1.example.com'*secret.db1.example.com* ]]
+	admit c db2
+	admit d db1.example.com
+	[ "$(as d bk-read secret.db1.example.com)" = secret ]
+	bk-ledger revoke db1.example.com
+	bk-ledger delete -y secret.db1.example.com
+	admit e db1
+	# The machine's own logs do not keep it from getting a new key.
+	as e bk-add -m line app.db1.example.com
+	admit f db1
+}
+
 @test "--test tells which rights a log needs" {
 	prints_nothing bk-ledger admit --test app.web7 web7
 	prints_nothing bk-ledger admit --test orders web7 'add=o*' read
