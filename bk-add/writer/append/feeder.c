@@ -68,7 +68,8 @@ feeder_connect(const struct options *o, struct waiting *w,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
 	    .bookies = true,
-	    .first_log = o->is_name ? o->target : NULL,
+	    /* With several logs, the target is only the format of their names. */
+	    .first_log = o->is_name && !o->has_many_logs ? o->target : NULL,
 	    /* The renewal of the shipper's record must not delay its lines. */
 	    .own_thread = o->follow,
 	    .need_all = true,

@@ -35,6 +35,23 @@ as_admitted() {
 	HISTORY_SEEDS=2 as_admitted bk-add/files/add-history-seeded
 }
 
+@test "a shipper of several files is never refused with only the right own" {
+	load ../../lib/shell/gate
+	new_gated_cluster
+	admit_machine "$HOSTNAME"
+	mkdir d
+	echo 1 >d/a.log
+	echo 2 >d/b.log
+	run -0 on "$HOSTNAME" bk-ship 'dir.%h.%f' 'd/*.log'
+	[[ $output != *'this key'* ]]
+	[ "$(bk-read --match 'dir.*' -o '%s\n')" = "$(seq 2)" ]
+	run -1 grep -E 'this key|may only append' gate.log b1.log
+}
+
+@test "a listener is never refused while it stores its saved lines" {
+	as_admitted bk-add/listen-saved 'beyond the writer|keeps the times of saved lines'
+}
+
 @test "a listener is never refused during an outage" {
 	as_admitted bk-add/add-listen 'concurrent senders keep|--line-time dates|SIGTERM during an outage'
 }
