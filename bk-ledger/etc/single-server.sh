@@ -35,6 +35,10 @@ listen_lines() {
 	printf '%s\n' "$1.listen \"unix:$2\"" "$1.listen $3"
 }
 
+is_unprivileged_port() {
+	[[ $1 =~ ^[1-9][0-9]{3,4}$ ]] && (($1 >= 1024 && $1 <= 65535))
+}
+
 # further_bookie_lines STORE: each further bookie gets a port, which it then keeps.
 further_bookie_lines() {
 	local dir name scope port next=3181
@@ -44,7 +48,7 @@ further_bookie_lines() {
 		echo "$scope.advertise $own_host"
 		! has_own_setting "$scope.listen" || continue
 		port=$(sed -n "s/^$scope.listen \([0-9]*\)\$/\1/p" "$keys/addresses" 2>/dev/null) || :
-		[[ -n $port || $name = *[!0-9]* || $name = "${gate#*:}" ]] || port=$name
+		[[ -n $port || $name = "${gate#*:}" ]] || ! is_unprivileged_port "$name" || port=$name
 		while [ -z "$port" ]; do
 			next=$((next + 1))
 			[[ -e /var/lib/bk-bookied-$next || $next = "${gate#*:}" ]] ||
