@@ -185,14 +185,16 @@ reads_nothing(const struct options *o)
 	    (o->cursor == NULL || (o->last < 0 && !o->has_position)));
 }
 
-/* Ends -f or -F if the embedded store was replaced, for example by a restored one. No
- * further entry would arrive. */
+/* Ends -f or -F if the embedded store or a gate's cluster was replaced, for example by a
+ * restored one. No further entry would arrive. */
 static void
 on_store_failed(void *arg, enum bk_status status)
 {
 	struct run *run = arg;
+	bool is_replaced =
+	    status == BK_ESTORE || (status == BK_EMOVED && !run->s->local);
 
-	if (status != BK_ESTORE || !run->o->follow)
+	if (!is_replaced || !run->o->follow)
 		return;
 	run_record_status(run, bk_status_exit(status));
 	run_stop(run);

@@ -20,8 +20,8 @@ struct appender *appender_new(struct bk_runtime *s, const struct options *o,
 void appender_free(struct appender *a);
 /* Return the status of the latest failure, or BK_OK. */
 enum bk_status appender_status(const struct appender *a);
-/* The callback `failed` of the runtime, for the appender `arg`. The appender
- * gives up if the store is embedded, because its bookies then exit too. */
+/* The callback `failed` of the runtime, for the appender `arg`. The appender gives up if the
+ * store is embedded, because its bookies then exit too, or if the cluster was replaced. */
 void appender_store_failed(void *arg, enum bk_status status);
 /* Make the appender `arg` start a new ledger if the log is open, so that its tracker
  * can record a position. All entries must be stored. */

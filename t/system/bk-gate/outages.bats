@@ -120,3 +120,60 @@ has_kept_order() {
 	bk-add --wait=1m -E 1 -W 1 -A 1 -m 2 log.web
 	has_all log.web
 }
+
+start_shippers_and_listener() {
+	start shipper exec_on web bk-ship -F shipped.web "$PWD/input"
+	start several exec_on web bk-ship -F dir.web.%f "$PWD/d/*.log"
+	BK_CLUSTER=bk://127.0.0.1:${port[gate]} start listener with_ready_fd listener.ready \
+	    bk-listen -C web.conf --ready-fd 5 heard.web unix:socket
+	await_ready listener
+}
+
+# end_after_restore COMMAND...: runs the command while the server is down, restores a backup
+# onto a fresh server, and checks that all programs exit 78.
+end_after_restore() {
+	local name
+	new_gated_cluster
+	admit_machine web
+	mkdir d
+	echo 1 | tee input >d/a.log
+	start_shippers_and_listener
+	start follower exec_on web bk-read -F --wait shipped.web
+	start matcher exec_on web bk-read -F --match 'dir.*'
+	wait_until 60 test -s follower.out -a -s matcher.out
+	bk-ledger backup backup
+	stop gate KILL
+	stop b1 KILL
+	"$@"
+	export BK_CLUSTER=local:$dir/fresh
+	start_bookie b2
+	bk-ledger restore backup
+	start_gate
+	for name in shipper several listener follower matcher; do
+		wait_until 40 has_ended "${pid[$name]}" || fail "$(tail ./*.log)"
+		await "$name"
+		[ "$status" = 78 ] || fail "$name exited $status: $(cat "$name.log")"
+	done
+}
+
+add_line() {
+	echo 2 | tee -a input d/a.log | socat -u - UNIX-CONNECT:socket
+}
+
+@test "after a restore, writers with unstored lines exit 78, and store them at their next start" {
+	end_after_restore add_line
+	start_shippers_and_listener
+	wait_until 60 has_all shipped.web
+	wait_until 60 has_all dir.web.a.log
+	[ "$(bk-read -F -c 1 heard.web)" = 2 ]
+}
+
+@test "after a restore, idle programs exit 78, which their units restart" {
+	local name
+	end_after_restore :
+	for name in "$top"/bk-add/etc/bk-{ship@,ship-dir@,journal,listen}.service \
+	    "$top/hub-sub/etc/hub-sub@.service"; do
+		grep -qx Restart=on-failure "$name"
+		run -1 grep -E '^(RestartPrevent|Success)ExitStatus=.*(78|CONFIG)' "$name"
+	done
+}
