@@ -523,6 +523,16 @@ walk_part(struct selection *s)
 	return (walk_ledgers(s, &s->part, &b));
 }
 
+/* Returns whether the key has lost the right to read a log that it was following. A log
+ * that is refused from the start does not end the reading of the others. */
+static bool
+has_lost_right(const struct selection *s, enum bk_status status)
+{
+	return (status == BK_EACCESS &&
+	    (s->reading.caught_up ||
+		s->reading.filter.merge.print.position.printed));
+}
+
 int
 walk_source(struct selection *s)
 {
@@ -547,10 +557,11 @@ walk_source(struct selection *s)
 	    report_error(s, status);
 	s->deleted = s->matched && is_missing(status);
 	bk_walk_close(s->walk);
-	/* If an outage made this log fail under -F, stop reading all logs and
-	 * exit, so that a supervisor can restart bk-read. Otherwise the other
+	/* If an outage or a lost right made this log fail under -F, stop reading all
+	 * logs and exit, so that a supervisor can restart bk-read. Otherwise the other
 	 * logs would keep the process running while this one goes unread. */
-	if (s->o->follow_name && bk_is_outage(status))
+	if (s->o->follow_name &&
+	    (bk_is_outage(status) || has_lost_right(s, status)))
 		run_stop(s->run);
 	return (code);
 }
