@@ -30,6 +30,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define CHECK_TIMEOUT (5 * BK_SECOND)
 /* Shorter than CHECK_TIMEOUT, so that the findings on the other bookies count. */
@@ -113,7 +114,7 @@ list_slow(const struct bookie_list *l, const char *ids[SLOW_MAX])
 
 /* Check the replicas of the ledgers, newest first, and store the results in
  * `verdicts`, `causes`, `few` and `exposed`. Return whether an error or the time limit
- * left a ledger unchecked. */
+ * left a ledger unchecked. A gate's client that may monitor but not read has no error. */
 static bool
 check_ledgers(const struct survey *v, enum verdict *verdicts,
     struct repair_causes *causes, struct few_copies *few,
@@ -122,6 +123,8 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
 	bool is_limited = health_has_problem(v->health), failed = false;
+	bool is_gated = strcmp(v->runtime->meta->kind, "gate") == 0,
+	     lacks_right = false;
 	const char *slow[SLOW_MAX];
 	struct check_queue q = {.client = &v->runtime->client,
 	    .ids = v->ledgers,
@@ -143,6 +146,8 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 		    is_limited ? deadline - bk_now(env) : BK_FOREVER, &c);
 
 		verdicts[at] = judge_result(status, c);
+		lacks_right |= is_gated && status == BK_OK &&
+		    c->refusal.status == BK_EACCESS;
 		if (verdicts[at] == UNCHECKED && !is_only_slow(status, c))
 			failed = true;
 		else if (verdicts[at] == UNCHECKED && !is_limited)
@@ -158,7 +163,7 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 			exposed[exposure_of_ledger(q.client, c)]++;
 		check_result_free(c);
 	}
-	return (failed);
+	return (failed && !lacks_right);
 }
 
 /* Add the ledgers that have an under-replication mark in the metadata store to
