@@ -5,6 +5,7 @@
 #include "client/core/error_rank.h"
 #include "client/core/permission.h"
 #include "connect/runtime_impl.h"
+#include "loop/conn/key_advice.h"
 #include "loop/rpc/rpc.h"
 #include "meta/bookie/restricted.h"
 #include "meta/chain/chain.h"
@@ -112,9 +113,11 @@ report(struct bk_runtime *s, enum bk_status status, enum bk_intent intent,
 	if (intent == BK_INTENT_RECOVER)
 		return (report_unreadable(s, status, object));
 	bk_log(BK_LOG_ERROR,
-	    "%s: permission denied; the bookies' peers file must give this "
-	    "program the right %s%s%s",
-	    object, intent == BK_INTENT_ADMINISTER ? "admin" : "add",
+	    "%s: permission denied; %s must give this program the right %s%s%s",
+	    object,
+	    bk_advises_admission() ? "'bk-server admit' on the server" :
+				     "the bookies' peers file",
+	    intent == BK_INTENT_ADMINISTER ? "admin" : "add",
 	    *name != '\0' ? "=" : "", name);
 	return (EX_NOPERM);
 }

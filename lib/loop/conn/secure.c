@@ -15,6 +15,7 @@
 
 #include "base/log/log.h"
 #include "crypto/channel.h"
+#include "loop/conn/key_advice.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -289,6 +290,10 @@ handshake_declined(struct bk_secure *s)
 		    "the peer does not offer encryption; to connect "
 		    "without it, add this line to %s: %s plain",
 		    file(s), s->how->name);
+	} else if (bk_advises_admission()) {
+		(void)bk_secure_refuse(s,
+		    "the peer rejected this program's key, which is unknown or "
+		    "revoked; get a new one with 'bk-server admit' on the server");
 	} else {
 		bk_public_key_print(bk_trust_self(s->how->trust)->public, key);
 		(void)bk_secure_refuse(s,

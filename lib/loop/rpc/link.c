@@ -7,6 +7,7 @@
 #include "base/file/access_error.h"
 #include "base/log/log.h"
 #include "crypto/digest.h"
+#include "loop/conn/key_advice.h"
 
 #include <bsd/string.h>
 #include <stdlib.h>
@@ -188,11 +189,14 @@ denial_status(struct bk_link *link)
 {
 	bool is_known = bk_conn_peer_key(link->dialer.conn) != NULL ||
 	    bk_conn_peer_name(link->dialer.conn) != NULL;
+	const char *lacks_right = bk_advises_admission() ?
+	    "request denied: this program's key lacks the right to make this "
+	    "request; 'bk-server admit' on the server sets the rights" :
+	    "request denied: the bookie's peers file does not grant this "
+	    "program's key the right to make this request";
 
 	set_refusal(link,
-	    is_known ? "request denied: the bookie's peers file does not "
-		       "grant this program's key the right to make this "
-		       "request" :
+	    is_known ? lacks_right :
 		       "request denied: the bookie serves only "
 		       "authenticated peers; set --tls-ca or --key-file, or "
 		       "extend the rights of this host's 'plain' line");

@@ -3,6 +3,7 @@
  * The gate answers them in order, so they need no ids.
  */
 #include "base/log/log.h"
+#include "loop/conn/key_advice.h"
 #include "meta/gate/meta_gate_impl.h"
 #include "meta/store/meta_stores.h"
 
@@ -264,6 +265,7 @@ bk_meta_gate_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	*why = "out of memory";
 	if ((m = calloc(1, sizeof(*m))) == NULL)
 		return (NULL);
+	bk_advise_admission();
 	bk_meta_queue_init(&m->q, loop);
 	m->q.base.ops = &ops;
 	m->q.base.kind = "gate";

@@ -38,6 +38,7 @@ copies() {
 	new_machine stranger
 	run -77 on stranger bk-ledger list
 	[[ $output = *"gate 127.0.0.1:${port[gate]}: the peer rejected this program's key"* ]]
+	[[ $output = *'bk-server admit'* && $output != *'peers file'* ]]
 	run -78 bk-ledger list -C /dev/null --cluster "bk://127.0.0.1:${port[gate]}"
 	[[ $output = *'needs the settings key-file and peers-file'* ]]
 }
@@ -85,6 +86,53 @@ copies() {
 	[[ $output = *'the gate is down'*'systemctl restart bk-gate'* ]]
 	run -1 on web bk-ledger status
 	[[ $output = *'Connection refused'*'systemctl restart bk-gate'* ]]
+}
+
+@test "status needs the right read or monitor, and then logs no refusal" {
+	local right
+	new_gated_cluster
+	start_hub h1 --ensemble 1 --shards 1
+	admit_machine web
+	on web bk-add -m line app.web
+	run -77 on web bk-ledger status
+	[[ ${#lines[@]} = 1 && $output = *"lacks the right 'read' or 'monitor'"*'on the server'* ]]
+	run -77 on web bk-ledger list
+	[[ $output = *'bk-ledger list --names'* ]]
+	on web bk-ledger list --names | grep app.web
+	for right in read monitor; do
+		admit_machine "$right" "$right"
+		run -0 on "$right" bk-ledger status
+		[[ $output != *'bk-ledger: '* ]]
+	done
+}
+
+@test "a command that the key may not run names bk-server admit" {
+	local command
+	new_gated_cluster
+	admit_machine web
+	bk-add -E 1 -W 1 -A 1 -m line app.db
+	for command in 'delete -y app.db' create 'create app.db' compact; do
+		# shellcheck disable=SC2086 # a list of words
+		run -77 on web bk-ledger $command
+		[[ $output = *'bk-server admit'* && $output != *'peers file'* ]]
+	done
+}
+
+@test "a follower of a pattern exits 77 when it loses the right to read" {
+	new_gated_cluster
+	admit_machine web
+	admit_machine laptop read
+	mkfifo pipe
+	exec 7<>pipe
+	start writer exec_on web bk-add app.web pipe 7>&-
+	echo 1 >&7
+	start follower exec_on laptop bk-read -F --match 'app.*'
+	wait_until 60 test -s follower.out
+	bk-ledger admit --rights laptop
+	echo 2 >&7
+	wait_until 30 has_ended "${pid[follower]}"
+	await follower
+	[ "$status" = 77 ]
 }
 
 @test "commands for ZooKeeper refuse a gate" {
