@@ -89,6 +89,7 @@ is_refused() {
 	[ "$(bk-ledger admit)" = $'a.c\town\na_b\town' ]
 }
 
+# bats test_tags=quick
 @test "a name that overlaps a revoked one is refused while that one has logs" {
 	admit a db1.example.com
 	as a bk-add -m secret secret.db1.example.com
