@@ -69,7 +69,8 @@ check_second_replacement() {
 
 @test "rekey replaces the secrets of a cluster without a superuser, despite a lock-out" {
 	boot one web1
-	ssh web1 'bk-server keys web1; bk-server export client; rm -r /etc/bk/*-keys' >other.tgz
+	create_zookeeper_keys web1
+	ssh web1 'bk-server export client; rm -r /etc/bk/*-keys' >other.tgz
 	create_single_server
 	ssh one 'rm /etc/bk/server-keys/super.auth; systemctl restart bk-zookeeper; bk-server wait
 	    seq 10 | bk-add numbers; echo 10.9.9.8 plain >>/etc/bk/server-keys/peers

@@ -42,11 +42,12 @@ boot() {
 	done
 }
 
-# Creates keys for a ZooKeeper on the machine one alone, which saves booting two more.
+# create_zookeeper_keys [MACHINE]: for a ZooKeeper on one machine alone, which saves booting two more.
 # "bk-server keys one" would set up a server without ZooKeeper.
 create_zookeeper_keys() {
-	ssh one 'for file in machines server-keys; do . /usr/local/share/bk/bk-ledger/$file.sh; done
-	    zookeeper_keys one'
+	local machine=${1:-one}
+	ssh "$machine" 'for file in machines server-keys; do . /usr/local/share/bk/bk-ledger/$file.sh; done
+	    zookeeper_keys '"$machine"
 }
 
 # Makes the machine one a secured cluster by itself.

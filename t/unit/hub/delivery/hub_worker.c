@@ -123,13 +123,13 @@ main(void)
 	deliver(&a, 3);
 	deliver(&a, 4);
 	is_int(s.taken, 3, "the fourth message is queued");
-	worker_acknowledge(&a, 4);
-	worker_acknowledge(&a, 5);
+	worker_acknowledge(&a, 4, 1);
+	worker_acknowledge(&a, 5, 1);
 	is_int(first.acknowledged, 0, "the hub gets no acknowledgement");
 
 	tap_case(
 	    "an acknowledgement covers earlier messages of its topic only");
-	worker_acknowledge(&a, 3);
+	worker_acknowledge(&a, 3, 2);
 	is_int(first.acknowledged, 13, "each is acknowledged once, in order");
 	is_int(second.acknowledged, 0, "the other topic's message is not");
 	ok(worker_holds(&b, 2), "the worker still has that message");
