@@ -15,7 +15,7 @@
 
 /* How long to wait until the running daemons accept the key. */
 #define CONFIRM_LIMIT (2 * BK_SECOND)
-/* Before there is a list, no daemon has announced itself. This gives them time to. */
+/* Daemons announce themselves only once a list exists, so the first admission waits. */
 #define FIRST_PAUSE (500 * BK_MS)
 
 static struct {

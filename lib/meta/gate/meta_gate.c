@@ -74,7 +74,7 @@ bk_gate_deliver_events(struct meta_gate *m)
 
 /* A status does not say which right or limit is concerned, so log the gate's text. */
 static void
-log_refusal(struct meta_gate *m, const char *why)
+log_refusal(struct meta_gate *m, enum bk_status status, const char *why)
 {
 	int64_t now = bk_clock_now();
 
@@ -83,7 +83,8 @@ log_refusal(struct meta_gate *m, const char *why)
 		return;
 	m->refusal_due = now + REFUSAL_INTERVAL;
 	(void)strlcpy(m->refusal, why, sizeof(m->refusal));
-	bk_log(BK_LOG_ERROR, "gate %s: %s", m->host, m->refusal);
+	bk_log(status == BK_ENOTENOUGH ? BK_LOG_WARNING : BK_LOG_ERROR,
+	    "gate %s: %s", m->host, m->refusal);
 }
 
 static enum bk_status
@@ -122,7 +123,7 @@ bk_gate_complete(struct meta_gate *m, const struct bk_gate_frame *f)
 		return (false);
 	STAILQ_REMOVE_HEAD(&m->sent, next);
 	if (*f->why != '\0')
-		log_refusal(m, f->why);
+		log_refusal(m, f->status, f->why);
 	call->status = set_watch(m, call, f->status);
 	call->reply = f->reply;
 	bk_meta_call_finish(call);
