@@ -121,7 +121,7 @@ gate_client_update(struct gate_client *c)
 	    c->is_busy || c->ncalls >= CALLS_MAX);
 	bk_server_conn_pause(&c->peer, PAUSE_OUTPUT,
 	    bk_conn_queued(conn) > OUTPUT_HIGH);
-	/* Spare the key's connections that use little. */
+	/* Close only the connections that exceed an equal share of the key's limit. */
 	if (c->is_limited && c->session->account->buffered > KEY_BUFFERS &&
 	    c->buffered > KEY_BUFFERS / c->session->account->nsessions)
 		refuse(c, BK_ETOOMANY,

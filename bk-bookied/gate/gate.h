@@ -50,8 +50,8 @@ struct gate_client {
 	LIST_ENTRY(gate_client) next;
 	struct gate *gate;
 	struct bk_server_conn peer;
-	struct gate_session
-	    *session; /* NULL before the HELLO and once closed. */
+	/* NULL before the HELLO and once closed. */
+	struct gate_session *session;
 	bool is_closed;
 	bool is_limited; /* The rules apply. */
 	struct rules_peer *rules;
@@ -62,12 +62,14 @@ struct gate_client {
 	struct bk_event step; /* What that fiber waits for. */
 	bool is_stale;        /* A premise of the call no longer held. */
 	TAILQ_ENTRY(gate_client) next_writer;
-	size_t
-	    ncalls; /* Calls in the store. They keep this struct allocated. */
+	/* Calls in the store. They keep this struct allocated. */
+	size_t ncalls;
 	struct bk_watches watches;
 	bool wants_event; /* An event has fired a watch that is not hidden. */
 	size_t buffered;  /* This client's share of the account's. */
+	/* The bytes that the peer had received at the last check. */
 	uint64_t delivered;
+	/* The times of the connection's start and of the last frame sent. */
 	int64_t accepted, spoke;
 };
 

@@ -122,8 +122,7 @@ uint64_t store_generation(const struct store *s);
  * the journal is written afterwards, store_close() adds 1 to it. */
 void store_advance(struct store *s, uint64_t generation);
 
-/* The parameters of an add. */
-/* What a ledger's metadata demands of a peer that may only append. */
+/* The constraints on a peer that may only append, taken from a ledger's metadata. */
 struct append_rules {
 	struct bk_digester digester;
 	uint8_t master_key[BK_KEY_SIZE];
@@ -134,6 +133,7 @@ struct append_rules {
 	bool gets_every_entry;
 };
 
+/* The parameters of an add. */
 struct store_add {
 	/* NULL unless the peer may only append. It can then change no stored entry. */
 	const struct append_rules *rules;

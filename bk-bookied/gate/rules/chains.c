@@ -87,8 +87,8 @@ check_creation(struct check *k, struct bk_meta_op *op, int64_t chain_id)
 	return (check_number_of_logs(k));
 }
 
-/* Retention deletes whatever a page lists. It also takes the creation of a ledger for
- * the end of all earlier ones, so the ledger must have been created after that end. */
+/* Retention deletes whatever a page lists. It also assumes that all earlier ledgers were
+ * closed when a ledger was created, so this checks that too. */
 static enum bk_status
 check_new_member(struct check *k, const struct bk_chain_snapshot *at,
     int64_t id)

@@ -130,7 +130,8 @@ measure(struct check *k, const struct ledger_write *w, int64_t last_entry,
 	return (status == BK_OK && !s->has_untimed ? BK_OK : BK_ESTORE);
 }
 
-/* Return for how many ledgers the times ascend, if they do so from `min_ms` in this one. */
+/* Return the length of the series of ledgers with ascending times that ends with this
+ * ledger, whose earliest time is `min_ms`. */
 static int64_t
 count_ascending(struct check *k, const struct ledger_write *w, int64_t min_ms)
 {

@@ -47,7 +47,8 @@ check_ensemble(struct check *k, const struct bk_ledger_meta *m,
 	return (status);
 }
 
-/* Without a summary, which is the result of a failure, readers examine the entries. */
+/* Store the peer's summary of times, corrected by the entries. After a failure, the
+ * ledger has no summary, and readers examine its entries instead. */
 static void
 take_summary(struct check *k, struct ledger_write *w)
 {
@@ -194,8 +195,8 @@ take_close(struct check *k, struct ledger_write *w,
 	return (BK_OK);
 }
 
-/* Readers take the note's last entry for confirmed. The note can be removed again, so the
- * bookies must know that too. A server that closes the ledger keeps the note's times. */
+/* Store a parking note. Readers treat its last entry as confirmed, and the peer can remove
+ * it again, so that entry must be the bookies' LAC. A recovery keeps the note's times. */
 static enum bk_status
 take_note(struct check *k, struct ledger_write *w, struct bk_parked *note,
     struct ledger_end end)

@@ -65,7 +65,7 @@ sees_all_logs(struct rules_peer *peer)
 	    rules_may(peer, BK_MAY_MONITOR, "") || manages_all_logs(peer));
 }
 
-/* Whoever can write the list of admitted keys has all rights. */
+/* A peer that could write the list of admitted keys could give itself all rights. */
 static bool
 is_list_of_keys(const struct check *k, const char *path)
 {
@@ -350,8 +350,8 @@ rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
 	return (status);
 }
 
-/* The owner of a ledger cannot be found without blocking. Its one event tells only that
- * a node has changed which the peer was allowed to read. */
+/* Finding a ledger's log would block, so events of ledgers are always allowed. A watch
+ * fires once, and reveals only a change of a node that the peer was allowed to read. */
 bool
 rules_allow_event(struct rules_peer *peer, const char *path)
 {

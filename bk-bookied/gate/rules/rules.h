@@ -22,7 +22,7 @@ struct rules_peer; /* The state of one connection. */
 struct rules *rules_new(struct bk_runtime *runtime);
 void rules_free(struct rules *rules);
 
-/* `conn` is authenticated, and stays connected until rules_peer_free(). Its rights
+/* `conn` must be authenticated, and stay connected until rules_peer_free(). Its rights
  * may change at any time. Returns NULL when out of memory. */
 struct rules_peer *rules_peer_new(struct rules *rules,
     struct bk_server_conn *conn);

@@ -17,7 +17,7 @@ struct rules_peer {
 	/* The ids that this connection has generated and not yet used. */
 	int64_t *drawn;
 	size_t ndrawn;
-	/* The range of ids after one that it has found exhausted, or 0. */
+	/* If this connection has exhausted a range of ids, the next range. Otherwise 0. */
 	int64_t next_range;
 };
 
@@ -44,7 +44,7 @@ enum target_kind {
 	TARGET_RUNNING,
 };
 
-/* What a path stands for. `name` points into the path. */
+/* The object that a path names. `name` points into the path. */
 struct target {
 	enum target_kind kind;
 	int64_t id;
@@ -71,7 +71,7 @@ struct check {
 /* target.c */
 struct target rules_target(const struct bk_tree *tree, const char *path);
 
-/* access.c: the rights of a peer, and what it has learned. */
+/* access.c: the rights of a peer, and the cached names of its chains. */
 
 /* Explain a refusal, and return BK_EACCESS. */
 enum bk_status rules_refuse(struct check *k, const char *what);
@@ -135,18 +135,18 @@ struct ledger_write {
 
 /* Copy the keys that the writer may choose from w->asked to w->next. */
 enum bk_status rules_take_properties(struct check *k, struct ledger_write *w);
-/* Store in w->next what it must say about the end of the log `at`. */
+/* Set the keys of w->next that summarize the earlier ledgers of the log `at`. */
 enum bk_status rules_describe_earlier(struct check *k, struct ledger_write *w,
     const struct bk_chain_snapshot *at);
 /* Return the ledger that ended the log when `m` was created, or -1. */
 int64_t rules_predecessor(const struct bk_ledger_meta *m);
 
-/* evidence.c: what the bookies know. Both functions return BK_ESTORE, which clients
+/* evidence.c: queries to the bookies. Both functions return BK_ESTORE, which clients
  * retry, if too few bookies respond. */
 
 struct ledger_end {
-	int64_t
-	    confirmed; /* Readers may have seen the entries up to this one. */
+	/* Readers may have seen the entries up to this one. */
+	int64_t confirmed;
 	int64_t possible; /* No later entry exists. */
 };
 /* With `fence`, the bookies accept no more adds from the ledger's writer. */

@@ -20,7 +20,7 @@ has_id(const char *key, const char *id)
 	return (strcmp(id, expected) == 0);
 }
 
-/* A machine's own idea of its name may lack the domain, or add one. */
+/* The host name and the admitted name may differ in that only one has a domain. */
 static bool
 is_own_host(struct rules_peer *peer, const char *host)
 {

@@ -1,5 +1,5 @@
 /*
- * target.c - finds out what a path stands for.
+ * target.c - classifies the paths of the metadata store.
  *
  * A path with an id counts only if it is spelled as the programs spell it, so that each
  * ledger and chain has one path.

@@ -19,8 +19,8 @@ struct bk_admission {
 	struct bk_trust *trust;
 	struct bk_key_source source;
 	char path[BK_PATH_MAX + 1]; /* The list's node. */
-	char confirmation[BK_PATH_MAX +
-	    1];              /* This daemon's child of that node. */
+	/* This daemon's child of that node. */
+	char confirmation[BK_PATH_MAX + 1];
 	char file[PATH_MAX]; /* The copy on disk, or "". */
 	struct bk_admitted list;
 	struct bk_peer_line *peers; /* The keys in force, sorted by key. */
@@ -29,14 +29,14 @@ struct bk_admission {
 	struct bk_event wakeup;
 	uint64_t session; /* The session that has created `confirmation`. */
 	uint64_t zxid; /* The last change of the node that is fully handled. */
-	int64_t
-	    checked_at; /* When the list was last known to be current, or 0. */
+	/* When the list was last known to be current, or 0. */
+	int64_t checked_at;
 	bool is_watching;
-	bool is_unused; /* The store has said that it has no list. */
+	bool is_unused; /* The metadata store has no list. */
 	bool is_stale;  /* `list` has revocations that are not fully handled. */
 };
 
-/* The functions below answer the questions of the daemon's connections. */
+/* The functions below are the callbacks of the key source. */
 
 static int
 by_key(const void *a, const void *b)

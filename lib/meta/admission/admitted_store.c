@@ -85,7 +85,7 @@ bk_admitted_load(const char *path, struct bk_admitted *l)
 		return (BK_OK);
 	}
 	if (status != BK_OK)
-		bk_log(BK_LOG_WARNING, "%s: cannot read the revoked keys: %s",
+		bk_log(BK_LOG_WARNING, "%s: cannot read the list of keys: %s",
 		    path,
 		    status == BK_ESYS ? strerror(errno) :
 					bk_status_brief(status));
