@@ -41,27 +41,17 @@ count_watches(struct gate_client *c, size_t before)
 	c->gate->nwatches += c->watches.n - before;
 }
 
-/* The callback of c->watches, which mirrors the client's watches in the store. */
-static void
-note_event(void *is_wanted, enum bk_watch_event event, const char *path)
-{
-	(void)event;
-	(void)path;
-	*(bool *)is_wanted = true;
-}
-
 static void
 on_event(void *arg, enum bk_watch_event event, const char *path)
 {
 	struct gate_client *c = arg;
 	size_t before = c->watches.n;
 
-	c->wants_event = false;
 	bk_watches_fire(&c->watches, path, event);
 	count_watches(c, before);
 	while (bk_watches_deliver(&c->watches))
 		continue;
-	if (!c->wants_event)
+	if (c->watches.n == before)
 		return;
 	if (c->is_limited && !rules_allow_event(c->rules, path))
 		gate_client_close(c);
@@ -71,13 +61,12 @@ on_event(void *arg, enum bk_watch_event event, const char *path)
 		.path = path});
 }
 
-/* Mirror the watch that a call has set. A hidden one counts, but sends no event. */
+/* Mirror the watch that a call has set. */
 static void
 note_watch(struct gate_client *c, const struct bk_meta_call *call,
-    enum bk_status status, bool is_hidden)
+    enum bk_status status)
 {
-	struct bk_watch watch = {is_hidden ? bk_gate_wants_watch : note_event,
-	    &c->wants_event};
+	struct bk_watch watch = {bk_gate_wants_watch, NULL};
 	size_t before = c->watches.n;
 	enum bk_watch_kind kind;
 
@@ -94,15 +83,10 @@ static void
 deliver(struct gate_client *c, const struct bk_meta_call *call,
     enum bk_status status, struct bk_meta_reply reply)
 {
-	enum bk_status shown = status;
-	char why[RULES_WHY] = "";
-
-	if (c->is_limited)
-		shown = rules_filter(c->rules, call, status, &reply, why);
-	if (shown != status)
-		reply = (struct bk_meta_reply){0};
-	note_watch(c, call, status, shown != status);
-	respond(c, shown, &reply, why);
+	if (c->is_limited && status == BK_OK)
+		rules_filter(c->rules, call, &reply);
+	note_watch(c, call, status);
+	respond(c, status, &reply, "");
 }
 
 /* Let all waiting writes into the store together, so that they share one commit. */

@@ -10,9 +10,10 @@
 
 #define TIMEOUT_MIN (2 * BK_SECOND)
 #define TIMEOUT_MAX (3600 * BK_SECOND)
-/* A connection without a session is closed after this time or this much input. */
+/* A connection without a session is closed after this time or this much input, which
+ * has room for the encrypted batch that begins with the HELLO. */
 #define HELLO_TIMEOUT (30 * BK_SECOND)
-#define HELLO_INPUT ((size_t)256 << 10)
+#define HELLO_INPUT ((size_t)72 << 10)
 /* Reading pauses while a client has this many calls in the store, or this much output. */
 #define CALLS_MAX 1024
 #define OUTPUT_HIGH ((size_t)256 << 10)
@@ -116,7 +117,9 @@ gate_client_update(struct gate_client *c)
 		free_client(c);
 	if (conn == NULL || c->session == NULL)
 		return;
-	set_buffered(c, bk_conn_queued(conn) + bk_conn_unread(conn));
+	set_buffered(c,
+	    bk_conn_queued(conn) + bk_conn_unread(conn) +
+		bk_buf_len(&c->frame) + rules_peer_size(c->rules));
 	bk_server_conn_pause(&c->peer, PAUSE_BUSY,
 	    c->is_busy || c->ncalls >= CALLS_MAX);
 	bk_server_conn_pause(&c->peer, PAUSE_OUTPUT,
@@ -191,7 +194,7 @@ on_hello(struct gate_client *c, const struct bk_gate_frame *f)
 	c->is_limited = !bk_server_conn_has_all_rights(&c->peer);
 	status = gate_session_attach(c, f->ticket, MIN(timeout, TIMEOUT_MAX));
 	if (status == BK_OK && c->is_limited &&
-	    (c->rules = rules_peer_new(gate->rules, &c->peer)) == NULL)
+	    (c->rules = rules_peer_new(gate->runtime, &c->peer)) == NULL)
 		status = BK_ENOMEM;
 	c->is_busy = true;
 	if (status == BK_OK)

@@ -27,7 +27,7 @@ struct gate_account {
 	uint8_t key[BK_PUBLIC_KEY]; /* Zero for the peers without a key. */
 	LIST_HEAD(, gate_session) sessions;
 	size_t nsessions, nwatches;
-	size_t buffered; /* Bytes of partial requests and unsent responses. */
+	size_t buffered; /* Bytes of requests, responses and cached names. */
 };
 
 struct gate_session {
@@ -65,8 +65,7 @@ struct gate_client {
 	/* Calls in the store. They keep this struct allocated. */
 	size_t ncalls;
 	struct bk_watches watches;
-	bool wants_event; /* An event has fired a watch that is not hidden. */
-	size_t buffered;  /* This client's share of the account's. */
+	size_t buffered; /* This client's share of the account's. */
 	/* The bytes that the peer had received at the last check. */
 	uint64_t delivered;
 	/* The times of the connection's start and of the last frame sent. */
@@ -76,7 +75,6 @@ struct gate_client {
 struct gate {
 	struct gate_options *options;
 	struct bk_runtime *runtime;
-	struct rules *rules;
 	struct bk_conn_set conns;
 	LIST_HEAD(, gate_client) clients;
 	LIST_HEAD(, gate_account) accounts;

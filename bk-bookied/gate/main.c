@@ -215,7 +215,6 @@ serve(struct daemon *d)
 	d->web = bk_web_new(loop, &d->web_sockets, &pages, gate);
 	if ((d->web == NULL && errno != 0) ||
 	    (d->tick = bk_timer_new(loop, on_tick, d)) == NULL ||
-	    (gate->rules = rules_new(gate->runtime)) == NULL ||
 	    gate_sessions_init(gate) == -1 ||
 	    gate_clients_init(gate, trust) == -1 ||
 	    bk_conn_set_listen(&gate->conns, &d->sockets) == -1)
@@ -232,8 +231,6 @@ finish(struct daemon *d)
 {
 	gate_clients_close(&d->gate);
 	bk_conn_set_fini(&d->gate.conns);
-	if (d->gate.rules != NULL)
-		rules_free(d->gate.rules);
 	bk_admission_stop(d->admission);
 	bk_web_free(d->web);
 	bk_watchdog_free(d->watchdog);

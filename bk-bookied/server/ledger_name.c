@@ -75,6 +75,15 @@ copy_name(struct slot *s, const struct bk_ledger_meta *m)
 	s->len = name.len;
 }
 
+static bool
+is_in_every_fragment(const struct bk_ledger_meta *m, const char *bookie)
+{
+	for (size_t i = 0; i < m->nfragments; i++)
+		if (!bk_fragment_has_bookie(m, &m->fragments[i], bookie))
+			return (false);
+	return (true);
+}
+
 static void
 copy_rules(struct slot *s, const struct bk_ledger_meta *m)
 {
@@ -88,8 +97,7 @@ copy_rules(struct slot *s, const struct bk_ledger_meta *m)
 	    .lag_ms = bk_ledger_declared_lag(m),
 	    .is_closed = m->state == BK_LEDGER_CLOSED,
 	    .gets_every_entry = m->ack_quorum == m->ensemble_size &&
-		m->nfragments == 1 &&
-		bk_ledger_meta_has_bookie(m, s->names->bookie_id)};
+		is_in_every_fragment(m, s->names->bookie_id)};
 	memcpy(s->rules.master_key, keys.key, sizeof(keys.key));
 }
 

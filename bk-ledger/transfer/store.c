@@ -327,6 +327,7 @@ relabel(const struct store *st, struct bk_ledger_meta *m)
 	bk_ledger_meta_remove_custom(m, BK_EARLIER_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSE_KEY);
 	bk_ledger_meta_remove_custom(m, BK_CLOSED_AT_KEY);
+	bk_ledger_meta_remove_custom(m, BK_CREATED_AT_KEY);
 	bk_ledger_meta_remove_custom(m, BK_PREVIOUS_END_KEY);
 	bk_ledger_meta_remove_custom(m, BK_RESTORED_KEY);
 	while (

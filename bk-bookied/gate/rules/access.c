@@ -22,10 +22,18 @@ struct known_log {
 	char name[];
 };
 
+static bool
+reads_node(const struct bk_meta_call *call)
+{
+	return (call->kind == BK_META_CALL_GET ||
+	    call->kind == BK_META_CALL_EXISTS ||
+	    call->kind == BK_META_CALL_CHILDREN);
+}
+
 enum bk_status
 rules_refuse(struct check *k, const char *what)
 {
-	bool reads = k->call->kind <= BK_META_CALL_CHILDREN &&
+	bool reads = reads_node(k->call) &&
 	    !rules_may(k->peer, BK_MAY_READ, "") &&
 	    !rules_may(k->peer, BK_MAY_MONITOR, "");
 
@@ -96,6 +104,8 @@ rules_learn_log(struct rules_peer *peer, int64_t chain_id, const char *name)
 	HASH_ADD(hh, peer->logs, chain_id, sizeof(chain_id), log);
 	if (log->hh.tbl == NULL)
 		free(log);
+	else
+		peer->log_bytes += sizeof(*log) + size;
 }
 
 void
@@ -108,6 +118,18 @@ rules_forget_logs(struct rules_peer *peer)
 		next = log->hh.next;
 		free(log);
 	}
+	peer->log_bytes = peer->nvisible = 0;
+}
+
+void
+rules_trim_logs(struct rules_peer *peer)
+{
+	const struct bk_peer_line *line = bk_server_conn_peer(peer->conn);
+
+	if (line != NULL &&
+	    HASH_COUNT(peer->logs) > peer->nvisible +
+		    2 * (uint64_t)bk_rights_limit(&line->rights, BK_MAX_LOGS))
+		rules_forget_logs(peer);
 }
 
 static enum bk_status
@@ -117,9 +139,11 @@ learn_visible_logs(struct check *k)
 	enum bk_status status = bk_named_logs_list(k->client, &names);
 	int64_t id;
 
+	k->peer->nvisible = 0;
 	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++) {
 		if (!rules_may_see(k->peer, names.children[i]))
 			continue;
+		k->peer->nvisible++;
 		status = bk_named_log_lookup(k->tree, names.children[i], &id);
 		if (status == BK_OK)
 			rules_learn_log(k->peer, id, names.children[i]);
@@ -130,22 +154,41 @@ learn_visible_logs(struct check *k)
 	return (status);
 }
 
+static enum bk_status
+need_live_chain(struct check *k, int64_t chain_id)
+{
+	struct bk_chain_snapshot at;
+	enum bk_status status =
+	    bk_chain_read(k->tree, chain_id, BK_NO_WATCH, &at);
+
+	return (status == BK_OK && at.chain.state == BK_CHAIN_DELETED ?
+		BK_ENONODE :
+		status);
+}
+
+/* Search for the name of a chain. That is expensive, so the chain must exist. */
+static enum bk_status
+learn_chain(struct check *k, int64_t chain_id)
+{
+	enum bk_status status = need_live_chain(k, chain_id);
+
+	if (status != BK_OK && status != BK_EBADMETA)
+		return (status);
+	if ((status = learn_visible_logs(k)) != BK_OK ||
+	    rules_known_log(k->peer, chain_id) != NULL)
+		return (status);
+	/* The log may have been deleted during the search. */
+	return (need_live_chain(k, chain_id));
+}
+
 enum bk_status
 rules_need_chain(struct check *k, enum bk_right right, int64_t chain_id)
 {
-	struct bk_chain_snapshot at;
 	enum bk_status status;
 
 	if (rules_known_log(k->peer, chain_id) == NULL &&
-	    (status = learn_visible_logs(k)) != BK_OK)
+	    (status = learn_chain(k, chain_id)) != BK_OK)
 		return (status);
-	if (rules_known_log(k->peer, chain_id) == NULL) {
-		status = bk_chain_read(k->tree, chain_id, BK_NO_WATCH, &at);
-		if (status != BK_OK)
-			return (status);
-		if (at.chain.state == BK_CHAIN_DELETED)
-			return (BK_ENONODE);
-	}
 	return (need_found_log(k, right, rules_known_log(k->peer, chain_id)));
 }
 

@@ -13,12 +13,34 @@
 #include "client/ledger/reader/reader.h"
 #include "wire/bookie/batch.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <sys/param.h>
 
 /* Once enough bookies have responded, the others get this long. */
 #define STRAGGLER_TIMEOUT BK_SECOND
 /* A ledger whose times have no order is read in full, up to this size. */
 #define SCAN_BYTES_MAX ((int64_t)64 << 20)
+
+/* A bookie that may have missed entries accepts any LAC. If all bookies name their last
+ * entry, the ledger cannot end after the highest of those. */
+static enum bk_status
+limit_to_stored(struct bk_lac_config config, struct ledger_end *end)
+{
+	struct bk_lac_result found;
+	struct bk_lac_query *q;
+
+	config.needs_last_entry = true;
+	if ((q = bk_lac_query_new(&config)) == NULL)
+		return (BK_ENOMEM);
+	if (bk_lac_query_wait(q, &found) == BK_OK) {
+		end->possible =
+		    MAX(config.fragment->first_entry - 1, found.last_stored);
+		end->confirmed = MIN(end->confirmed, end->possible);
+	}
+	bk_lac_query_free(q);
+	return (BK_OK);
+}
 
 /* Ask every bookie, because a reader may have seen a value that only one has. */
 static enum bk_status
@@ -41,7 +63,9 @@ ask_all(struct bk_lac_config config, struct ledger_end *end)
 	end->confirmed = MAX(end->confirmed, found.lac);
 	if (status == BK_OK)
 		end->possible = MAX(end->confirmed, found.last_stored);
-	return (is_covered ? BK_OK : BK_ESTORE);
+	if (status == BK_OK && end->confirmed > found.last_stored)
+		return (limit_to_stored(config, end));
+	return (is_covered ? BK_OK : BK_ENOTENOUGH);
 }
 
 enum bk_status
@@ -74,8 +98,12 @@ rules_find_end(struct check *k, const struct ledger_write *w, bool fence,
 		return (BK_ENOMEM);
 	status = bk_lac_query_wait(q, &found);
 	end->confirmed = MAX(end->confirmed, found.lac);
-	status = status == BK_OK ? ask_all(config, end) : BK_ESTORE;
+	status = status == BK_OK ? ask_all(config, end) : BK_ENOTENOUGH;
 	bk_lac_query_free(q);
+	if (status == BK_ENOTENOUGH)
+		(void)snprintf(k->why, RULES_WHY,
+		    "too few bookies respond to check the end of ledger %" PRId64,
+		    w->id);
 	return (status);
 }
 

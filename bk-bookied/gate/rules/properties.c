@@ -7,6 +7,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include "base/os/clock.h"
 #include "client/ledger/outliers.h"
 #include "client/ledger/parked.h"
 #include "client/ledger/recovery/recover.h"
@@ -45,6 +46,7 @@ static const struct {
     {BK_POSITIONS_KEY, ALWAYS},
     {BK_EARLIER_KEY, SET_BY_GATE},
     {BK_PREVIOUS_END_KEY, SET_BY_GATE},
+    {BK_CREATED_AT_KEY, SET_BY_GATE},
     {BK_EMPTY_KEY, SET_BY_GATE},
     {BK_EMPTY_AFTER_KEY, SET_BY_GATE},
     {BK_TIMES_KEY, SET_BY_GATE},
@@ -122,6 +124,9 @@ rules_describe_earlier(struct check *k, struct ledger_write *w,
 
 	if (last == -1)
 		return (BK_OK);
+	if (bk_ledger_meta_set_number(&w->next, BK_CREATED_AT_KEY,
+		bk_wall_ms()) != 0)
+		return (BK_ENOMEM);
 	status = bk_ledger_read(k->tree, last, BK_NO_WATCH, &previous, NULL);
 	if (status == BK_OK && previous.state == BK_LEDGER_CLOSED) {
 		bk_previous_end_set(&w->next, last, &previous);

@@ -12,30 +12,13 @@
 /* The longest transaction of a writer has a record, a page and two more operations. */
 #define OPS_MAX 4
 
-struct rules *
-rules_new(struct bk_runtime *runtime)
-{
-	struct rules *rules = malloc(sizeof(*rules));
-
-	bk_client_defaults(&runtime->client);
-	if (rules != NULL)
-		*rules = (struct rules){runtime};
-	return (rules);
-}
-
-void
-rules_free(struct rules *rules)
-{
-	free(rules);
-}
-
 struct rules_peer *
-rules_peer_new(struct rules *rules, struct bk_server_conn *conn)
+rules_peer_new(struct bk_runtime *runtime, struct bk_server_conn *conn)
 {
 	struct rules_peer *peer = malloc(sizeof(*peer));
 
 	if (peer != NULL)
-		*peer = (struct rules_peer){.rules = rules, .conn = conn};
+		*peer = (struct rules_peer){.runtime = runtime, .conn = conn};
 	return (peer);
 }
 
@@ -47,6 +30,12 @@ rules_peer_free(struct rules_peer *peer)
 	rules_forget_logs(peer);
 	free(peer->drawn);
 	free(peer);
+}
+
+size_t
+rules_peer_size(const struct rules_peer *peer)
+{
+	return (peer != NULL ? peer->log_bytes : 0);
 }
 
 /* The functions below decide which peers the rules do not restrict. */
@@ -264,13 +253,14 @@ enum bk_status
 rules_check(struct rules_peer *peer, struct bk_meta_call *call,
     char why[RULES_WHY])
 {
-	struct bk_runtime *runtime = peer->rules->runtime;
+	struct bk_runtime *runtime = peer->runtime;
 	struct check k = {.peer = peer,
 	    .tree = &runtime->tree,
 	    .client = &runtime->client,
 	    .call = call,
 	    .why = why};
 
+	rules_trim_logs(peer);
 	if (rules_may(peer, BK_MAY_ADMIN, ""))
 		return (BK_OK);
 	switch (call->kind) {
@@ -299,6 +289,14 @@ rules_check(struct rules_peer *peer, struct bk_meta_call *call,
 
 /* The functions below inspect results. */
 
+static bool
+belongs_to_chain(enum target_kind kind)
+{
+	return (kind == TARGET_CHAIN || kind == TARGET_PAGE ||
+	    kind == TARGET_LOCK || kind == TARGET_INDEXES ||
+	    kind == TARGET_WAITER);
+}
+
 static void
 hide_other_logs(struct rules_peer *peer, struct bk_meta_reply *reply)
 {
@@ -314,7 +312,7 @@ hide_other_logs(struct rules_peer *peer, struct bk_meta_reply *reply)
 static void
 note_creation(struct rules_peer *peer, const char *path, struct bk_bytes data)
 {
-	struct target t = rules_target(&peer->rules->runtime->tree, path);
+	struct target t = rules_target(&peer->runtime->tree, path);
 
 	if (t.kind == TARGET_CHAIN || t.kind == TARGET_LEDGER)
 		rules_note_used(peer, t.id);
@@ -322,23 +320,22 @@ note_creation(struct rules_peer *peer, const char *path, struct bk_bytes data)
 		rules_learn_log(peer, bk_digits_parse(data), t.name);
 }
 
-enum bk_status
+void
 rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
-    enum bk_status status, struct bk_meta_reply *reply, char why[RULES_WHY])
+    struct bk_meta_reply *reply)
 {
 	struct target t;
 
-	(void)why;
-	if (status != BK_OK || manages_all_logs(peer))
-		return (status);
+	if (manages_all_logs(peer))
+		return;
 	if (call->kind == BK_META_CALL_MULTI) {
 		for (size_t i = 0; i < call->nops; i++)
 			if (call->ops[i].kind == BK_OP_CREATE)
 				note_creation(peer, call->ops[i].path,
 				    call->ops[i].data);
-		return (status);
+		return;
 	}
-	t = rules_target(&peer->rules->runtime->tree, call->path);
+	t = rules_target(&peer->runtime->tree, call->path);
 	if (call->kind == BK_META_CALL_CREATE && t.kind == TARGET_ID_PREFIX)
 		rules_note_drawn(peer, t.id, reply->path);
 	else if (call->kind == BK_META_CALL_CREATE)
@@ -347,7 +344,6 @@ rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
 		rules_learn_log(peer, bk_digits_parse(reply->data), t.name);
 	else if (t.kind == TARGET_NAMES && !sees_all_logs(peer))
 		hide_other_logs(peer, reply);
-	return (status);
 }
 
 /* Finding a ledger's log would block, so events of ledgers are always allowed. A watch
@@ -355,10 +351,10 @@ rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
 bool
 rules_allow_event(struct rules_peer *peer, const char *path)
 {
-	struct target t = rules_target(&peer->rules->runtime->tree, path);
+	struct target t = rules_target(&peer->runtime->tree, path);
 	const char *log = t.kind == TARGET_NAME ? t.name : NULL;
 
-	if (t.kind >= TARGET_CHAIN && t.kind <= TARGET_WAITER)
+	if (belongs_to_chain(t.kind))
 		log = rules_known_log(peer, t.id);
 	return (log == NULL || sees_all_logs(peer) || rules_may_see(peer, log));
 }

@@ -14,23 +14,19 @@
 
 #define RULES_WHY 400
 
-struct rules;      /* The state that all connections share. */
 struct rules_peer; /* The state of one connection. */
-
-/* `runtime` gives access to the store and the bookies. Returns NULL when out of
- * memory. */
-struct rules *rules_new(struct bk_runtime *runtime);
-void rules_free(struct rules *rules);
 
 /* `conn` must be authenticated, and stay connected until rules_peer_free(). Its rights
  * may change at any time. Returns NULL when out of memory. */
-struct rules_peer *rules_peer_new(struct rules *rules,
+struct rules_peer *rules_peer_new(struct bk_runtime *runtime,
     struct bk_server_conn *conn);
 void rules_peer_free(struct rules_peer *peer);
+/* Return the bytes of the names that are cached for a peer, which may be NULL. */
+size_t rules_peer_size(const struct rules_peer *peer);
 
 /*
  * Return BK_OK if `call` may run, and otherwise the status that the client gets. Text
- * in `why` is logged as an error by the client and as a warning by the gate. For
+ * in `why` is logged by the client and by the gate. For
  * a multi, set call->reply.failed to the refused operation.
  *
  * This runs in a fiber and may block. The fiber is cancelled if the connection ends.
@@ -45,15 +41,10 @@ void rules_peer_free(struct rules_peer *peer);
 enum bk_status rules_check(struct rules_peer *peer, struct bk_meta_call *call,
     char why[RULES_WHY]);
 
-/*
- * Inspect the result of a call that rules_check() has allowed, and return the status
- * that the client gets. This must not block. It may remove names from
- * reply->children, whose array is writable. If it changes the status, the client gets
- * an empty reply and no events from the call's watch.
- */
-enum bk_status rules_filter(struct rules_peer *peer,
-    const struct bk_meta_call *call, enum bk_status status,
-    struct bk_meta_reply *reply, char why[RULES_WHY]);
+/* Inspect the result of a call that has succeeded. This must not block. It may remove
+ * names from reply->children, whose array is writable. */
+void rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
+    struct bk_meta_reply *reply);
 
 /* Return whether the peer may still learn of an event at a path that it watches.
  * If not, its connection is closed. This must not block. */

@@ -6,14 +6,12 @@
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree.h"
 
-struct rules {
-	struct bk_runtime *runtime;
-};
-
 struct rules_peer {
-	struct rules *rules;
+	struct bk_runtime *runtime;
 	struct bk_server_conn *conn;
 	struct known_log *logs; /* The names of chains, by id. */
+	size_t log_bytes;       /* Their size. */
+	size_t nvisible; /* The number of names that the last search found. */
 	/* The ids that this connection has generated and not yet used. */
 	int64_t *drawn;
 	size_t ndrawn;
@@ -100,6 +98,8 @@ void rules_learn_log(struct rules_peer *peer, int64_t chain_id,
 /* Return the name of a chain that the peer has learned, or NULL. */
 const char *rules_known_log(struct rules_peer *peer, int64_t chain_id);
 void rules_forget_logs(struct rules_peer *peer);
+/* Forget all names if there are so many that some probably belong to deleted logs. */
+void rules_trim_logs(struct rules_peer *peer);
 
 /* ids.c */
 enum bk_status rules_write_ids(struct check *k, struct bk_meta_op *op,
@@ -141,20 +141,21 @@ enum bk_status rules_describe_earlier(struct check *k, struct ledger_write *w,
 /* Return the ledger that ended the log when `m` was created, or -1. */
 int64_t rules_predecessor(const struct bk_ledger_meta *m);
 
-/* evidence.c: queries to the bookies. Both functions return BK_ESTORE, which clients
- * retry, if too few bookies respond. */
+/* evidence.c: queries to the bookies. */
 
 struct ledger_end {
 	/* Readers may have seen the entries up to this one. */
 	int64_t confirmed;
 	int64_t possible; /* No later entry exists. */
 };
-/* With `fence`, the bookies accept no more adds from the ledger's writer. */
+/* With `fence`, the bookies accept no more adds from the ledger's writer. Returns
+ * BK_ENOTENOUGH if too few of them respond. */
 enum bk_status rules_find_end(struct check *k, const struct ledger_write *w,
     bool fence, struct ledger_end *end);
 struct bk_ledger_times;
 /* Correct the summary *t, and the outliers in w->next, so that they hide neither
- * one of the entries up to `last_entry` nor an earlier ledger. */
+ * one of the entries up to `last_entry` nor an earlier ledger. Returns BK_ESTORE,
+ * which clients retry, if the entries cannot be read. */
 enum bk_status rules_correct_times(struct check *k, struct ledger_write *w,
     int64_t last_entry, struct bk_ledger_times *t);
 

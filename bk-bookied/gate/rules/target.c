@@ -9,41 +9,91 @@
 #include "meta/ledger/mark_node.h"
 
 #include <ctype.h>
-#include <fnmatch.h>
 #include <string.h>
 
-#define NUMBER "+([0-9])"
-#define CHAIN "-bk/chains/@(0|[1-9]*([0-9]))"
-
-/* The patterns apply to the part of a path after the root. */
+/* The patterns apply to the part of a path after the root. In them, '#' stands for digits,
+ * '@' for a number without leading zeros, '%' for hexadecimal digits, and '*' for the rest
+ * of a component. */
 static const struct {
 	const char *pattern;
 	enum target_kind kind;
 } patterns[] = {
     {"-bk/names/*", TARGET_NAME},
-    {CHAIN, TARGET_CHAIN},
-    {CHAIN "/p" NUMBER, TARGET_PAGE},
-    {CHAIN "/holder", TARGET_LOCK},
+    {"-bk/chains/@", TARGET_CHAIN},
+    {"-bk/chains/@/p#", TARGET_PAGE},
+    {"-bk/chains/@/holder", TARGET_LOCK},
     {"-bk/names", TARGET_NAMES},
-    {"-bk/indexes/" NUMBER, TARGET_INDEXES},
-    {"-bk/waiting/" NUMBER "-+([0-9a-f])", TARGET_WAITER},
-    {"-bk/shippers/+([0-9a-f])", TARGET_SHIPPER},
-    {"-bk/shippers/+([0-9a-f])/running", TARGET_RUNNING},
+    {"-bk/indexes/#", TARGET_INDEXES},
+    {"-bk/waiting/#-%", TARGET_WAITER},
+    {"-bk/shippers/%", TARGET_SHIPPER},
+    {"-bk/shippers/%/running", TARGET_RUNNING},
     {"", TARGET_PUBLIC},
-    {"/@(LAYOUT|INSTANCEID|available|cookies|idgen-long)", TARGET_PUBLIC},
-    {"/@(available|cookies)/*", TARGET_PUBLIC},
+    {"/LAYOUT", TARGET_PUBLIC},
+    {"/INSTANCEID", TARGET_PUBLIC},
+    {"/available", TARGET_PUBLIC},
+    {"/cookies", TARGET_PUBLIC},
+    {"/idgen-long", TARGET_PUBLIC},
+    {"/available/*", TARGET_PUBLIC},
+    {"/cookies/*", TARGET_PUBLIC},
     {"/available/readonly/*", TARGET_PUBLIC},
-    {"-bk/@(allows-lag|dedicated|loading|region|restored|restoring)",
-	TARGET_PUBLIC},
-    {"-bk/@(forced|hubs|on-demand|orders|renamed|restricted)", TARGET_PUBLIC},
-    {"-bk/@(forced|hubs|on-demand|orders|renamed|running)/*", TARGET_PUBLIC},
-    {"-bk/orders/*/@(read-only|retire)", TARGET_PUBLIC},
+    {"-bk/allows-lag", TARGET_PUBLIC},
+    {"-bk/dedicated", TARGET_PUBLIC},
+    {"-bk/loading", TARGET_PUBLIC},
+    {"-bk/region", TARGET_PUBLIC},
+    {"-bk/restored", TARGET_PUBLIC},
+    {"-bk/restoring", TARGET_PUBLIC},
+    {"-bk/forced", TARGET_PUBLIC},
+    {"-bk/hubs", TARGET_PUBLIC},
+    {"-bk/on-demand", TARGET_PUBLIC},
+    {"-bk/orders", TARGET_PUBLIC},
+    {"-bk/renamed", TARGET_PUBLIC},
+    {"-bk/restricted", TARGET_PUBLIC},
+    {"-bk/forced/*", TARGET_PUBLIC},
+    {"-bk/hubs/*", TARGET_PUBLIC},
+    {"-bk/on-demand/*", TARGET_PUBLIC},
+    {"-bk/orders/*", TARGET_PUBLIC},
+    {"-bk/renamed/*", TARGET_PUBLIC},
+    {"-bk/running/*", TARGET_PUBLIC},
+    {"-bk/orders/*/read-only", TARGET_PUBLIC},
+    {"-bk/orders/*/retire", TARGET_PUBLIC},
     {"-bk/replication-off", TARGET_PUBLIC},
-    {"/underreplication/@(disable|lostBookieRecoveryDelay)", TARGET_PUBLIC},
+    {"/underreplication/disable", TARGET_PUBLIC},
+    {"/underreplication/lostBookieRecoveryDelay", TARGET_PUBLIC},
     {"-bk", TARGET_DIRECTORY},
-    {"-bk/@(chains|shippers|waiting)", TARGET_DIRECTORY},
-    {"/@(idgen|underreplication)", TARGET_DIRECTORY},
+    {"-bk/chains", TARGET_DIRECTORY},
+    {"-bk/shippers", TARGET_DIRECTORY},
+    {"-bk/waiting", TARGET_DIRECTORY},
+    {"/idgen", TARGET_DIRECTORY},
+    {"/underreplication", TARGET_DIRECTORY},
 };
+
+/* Return how many characters of `text` one character of a pattern matches. */
+static size_t
+match_length(char wanted, const char *text)
+{
+	switch (wanted) {
+	case '@':
+		return (*text == '0' ? 1 : strspn(text, "0123456789"));
+	case '#':
+		return (strspn(text, "0123456789"));
+	case '%':
+		return (strspn(text, "0123456789abcdef"));
+	case '*':
+		return (strcspn(text, "/"));
+	default:
+		return (*text == wanted);
+	}
+}
+
+/* The extended patterns of fnmatch() recurse for each digit, and overflow a fiber's stack. */
+static bool
+matches(const char *pattern, const char *text)
+{
+	for (size_t n; *pattern != '\0'; pattern++, text += n)
+		if ((n = match_length(*pattern, text)) == 0)
+			return (false);
+	return (*text == '\0');
+}
 
 static bool
 consists_of(const char *text, const char *characters)
@@ -127,8 +177,7 @@ rules_target(const struct bk_tree *tree, const char *path)
 	}
 	rest = path + strlen(tree->root);
 	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++) {
-		if (fnmatch(patterns[i].pattern, rest,
-			FNM_PATHNAME | FNM_EXTMATCH) != 0)
+		if (!matches(patterns[i].pattern, rest))
 			continue;
 		t.kind = patterns[i].kind;
 		t.id = join_digits(rest, "/-");

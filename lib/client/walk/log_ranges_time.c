@@ -13,6 +13,7 @@
 #include "client/ledger/ledger_times.h"
 #include "client/name/earlier.h"
 #include "client/name/retention/log_total.h"
+#include "meta/ledger/closing_time.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -29,6 +30,7 @@ struct lifetime {
 	/* When the ledger was created, by the writer's clock if that was
 	 * recorded, and otherwise by the metadata store's clock. */
 	int64_t created;
+	int64_t created_at_gate; /* BK_CREATED_AT_KEY, or -1. */
 	/* When the metadata last changed, by the later of those two clocks, or
 	 * INT64_MAX if the ledger is open or the time is unknown. */
 	int64_t latest;
@@ -50,6 +52,8 @@ decode_lifetime(const struct bk_node *node, struct lifetime *life)
 		const struct bk_node_stat *stat = &node->stat;
 
 		life->created = m.has_ctime ? m.ctime_ms : stat->created_ms;
+		life->created_at_gate =
+		    bk_ledger_meta_number(&m, BK_CREATED_AT_KEY);
 		if (m.state != BK_LEDGER_CLOSED || stat->modified_ms == 0 ||
 		    __builtin_add_overflow(life->created,
 			stat->modified_ms - stat->created_ms, &life->latest))
@@ -97,6 +101,7 @@ read_lifetime(const struct bk_log_ranges *p, int64_t ledger_id,
  * A ledger is closed before the next ledger is created, so the next ledger's
  * creation time also serves as a bound. That bound is ignored if it is earlier
  * than this ledger's creation time, because the next writer's clock was then behind.
+ * A writer that may only append is not trusted, so the gate's clock must agree.
  */
 bool
 bk_ranges_ends_before(const struct bk_log_ranges *p, size_t i)
@@ -108,7 +113,8 @@ bk_ranges_ends_before(const struct bk_log_ranges *p, size_t i)
 	return (life.latest < p->since ||
 	    (i + 1 < p->n &&
 		read_lifetime(p, p->items[i + 1].ledger_id, &next) == BK_OK &&
-		next.created >= life.created && next.created < p->since));
+		next.created >= life.created &&
+		MAX(next.created, next.created_at_gate) < p->since));
 }
 
 static enum bk_ledger_age

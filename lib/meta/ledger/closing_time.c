@@ -3,6 +3,13 @@
 
 #include <string.h>
 
+size_t
+bk_count_client_keys(const struct bk_ledger_meta *m)
+{
+	return (
+	    m->ncustom - (bk_ledger_meta_custom(m, BK_CREATED_AT_KEY) != NULL));
+}
+
 bool
 bk_closing_time_matters(const struct bk_ledger_meta *m)
 {

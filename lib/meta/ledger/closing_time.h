@@ -12,6 +12,12 @@
 
 /* The key of the custom metadata. Its value is in Unix milliseconds. */
 #define BK_CLOSED_AT_KEY "bk.closed.at"
+/* When a key that may only append created the ledger, by the gate's clock. Unlike the
+ * writer's own date, this is a reliable bound for the end of the previous ledger. */
+#define BK_CREATED_AT_KEY "bk.created.at"
+
+/* Count the custom keys other than BK_CREATED_AT_KEY, which a writer's copy may lack. */
+size_t bk_count_client_keys(const struct bk_ledger_meta *m);
 
 /* Return whether `m` is a closed ledger of a named log. Only those expire. */
 bool bk_closing_time_matters(const struct bk_ledger_meta *m);

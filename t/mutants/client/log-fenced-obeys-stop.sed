@@ -3,4 +3,4 @@
 # test: t/unit/client/log/lock_rules.c
 # case: a writer that is told to stop does not continue
 # expect: the writer fails, and creates no further ledger
-s/m->ncustom != own->ncustom/false/
+s/bk_count_client_keys(m) != bk_count_client_keys(own)/false/

@@ -115,3 +115,16 @@ load rules
 	new_ledger
 	answers EACCESS "load $new" "add $b1 $new k -1 0 $now a"
 }
+
+@test "a second fragment on the same bookie permits no gap" {
+	two_machines
+	open_ledger
+	answers OK "load $open" "fragment 1 3 $b1" "set $open ."
+	# After a restart, the bookie cannot use the earlier metadata.
+	stop b1
+	start_bookie b1
+	answers EBADREQ "load $open" "lac $b1 $open - 1000000"
+	answers ETOOMANY "load $open" "add $b1 $open - 2 9 $((now + 2000)) d"
+	closes EACCESS 1000000
+	has_lines '1 2 3 a b c'
+}

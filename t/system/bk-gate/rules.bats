@@ -269,7 +269,7 @@ edits() {
 	start_bookie b3
 	stop b1
 	stop b2
-	closes ESTORE -1
+	closes ENOTENOUGH -1
 	start_bookie b2
 	wait_until 60 closes OK 2
 	has_lines '1 2 3 a b c'
@@ -393,4 +393,76 @@ note() {
 	refused "set -bk/shippers/$id $record"
 	refused "create -bk/shippers/0123456789abcdef $record"
 	refused "ephemeral -bk/waiting/$db_chain-1 x"
+}
+
+@test "a path with a very long number gets a response" {
+	two_machines
+	local digits path
+	printf -v digits '1%0450d' 0
+	for path in "shippers/$digits" "shippers/$digits/running" "chains/$chain/p$digits"; do
+		answers ENONODE "exists -bk/$path"
+	done
+	refused "exists -bk/waiting/1-$digits"
+	answers OK "get $closed"
+}
+
+@test "a ledger cannot end at a LAC that no stored entry supports" {
+	two_machines 3
+	open_ledger
+	answers OK "load $open" "lac $b1 $open - 1000000"
+	refused "load $open" "$(note 1000001 "$now" "$now")" "set $open ."
+	refused "load $open" "fragment 1 1000001 $b3 $b2 $b1" "set $open ."
+	closes EACCESS 1000000
+	closes EACCESS 1
+	closes OK 2
+	has_lines '1 2 3 a b c'
+}
+
+@test "a forged time of creation hides no earlier ledger" {
+	two_machines
+	# Entries without a timestamp are selected by the dates of their ledger.
+	new_ledger 'field ctime 1000'
+	open=$new
+	answers OK "append $chain $open" "load $open" "add $b1 $open - -1 0 0 a"
+	closes OK 0 'field length 1'
+	new_ledger 'field ctime 2000' 'key bk.created.at 2000'
+	answers OK "append $chain $new"
+	has_lines '1 2 3 a' "$(since $((now - 600000)))"
+}
+
+@test "a connection does not keep the names of all logs that it has deleted" {
+	two_machines 1 max-logs=2
+	creates OK first.web ''
+	local first i commands=()
+	first=$(chain_of first.web)
+	for i in 1 2 3 4 5; do
+		commands+=(id begin 'create -bk/chains/$ bkchain\s1\nstate\swriting\nid\s$\n'
+		    "create -bk/names/log$i.web \$" commit
+		    begin 'set -bk/chains/$ bkchain\s1\nstate\sdeleted\nid\s$\n'
+		    "delete -bk/names/log$i.web" commit)
+	done
+	# The record of a deleted log is visible only while the gate knows its name.
+	answers ENONODE 'get -bk/names/first.web' \
+	    begin "set -bk/chains/$first bkchain\\s1\\nstate\\sdeleted\\nid\\s$first\\n" \
+	    'delete -bk/names/first.web' commit "get -bk/chains/$first" \
+	    "${commands[@]}" "get -bk/chains/$chain" "get -bk/chains/$first"
+}
+
+@test "a writer whose only bookie is down leaves its ledger to the next writer" {
+	new_gated_cluster
+	list_machine web own
+	local input writer
+	mkfifo lines
+	on web bk-add app.web <lines 2>writer.err 3>&- &
+	writer=$!
+	exec {input}>lines
+	echo 1 >&"$input"
+	wait_until 60 eval '[ "$(bk-read app.web 2>&1)" = 1 ]'
+	stop b1
+	exec {input}>&-
+	wait "$writer" || fail "$(cat writer.err)"
+	grep 'too few bookies respond' writer.err
+	start_bookie b1
+	on web bk-add app.web <<<2
+	[ "$(bk-read app.web)" = $'1\n2' ]
 }

@@ -7,6 +7,7 @@
 
 #include "client/ledger/writer/writer_impl.h"
 #include "crypto/encrypt.h"
+#include "meta/ledger/closing_time.h"
 
 #include "base/text/text.h"
 
@@ -163,14 +164,15 @@ is_close_requested(const struct bk_ledger_meta *m)
 }
 
 /* Return whether `b` has the same custom metadata as `a`, except that it may
- * have gained BK_CLOSE_KEY. A gate may have corrected BK_EARLIER_KEY. */
+ * have gained BK_CLOSE_KEY. A gate may have corrected BK_EARLIER_KEY, and added
+ * BK_CREATED_AT_KEY. */
 static bool
 same_custom(const struct bk_ledger_meta *a, const struct bk_ledger_meta *b)
 {
 	size_t i;
 
-	if (a->ncustom - is_close_requested(a) !=
-	    b->ncustom - is_close_requested(b))
+	if (bk_count_client_keys(a) - is_close_requested(a) !=
+	    bk_count_client_keys(b) - is_close_requested(b))
 		return (false);
 	for (i = 0; i < a->ncustom; i++) {
 		const struct bk_custom *mine = &a->custom[i];

@@ -128,7 +128,7 @@ end_change(struct bk_writer *w, enum bk_status status,
 		if (w->status == BK_OK)
 			start_change(w);
 		bk_writer_close_step(w);
-	} else if (bk_response_lost(status) ||
+	} else if (bk_response_lost(status) || status == BK_ENOTENOUGH ||
 	    bk_writer_outlasts(w->c, status)) {
 		w->change.unknown = true;
 		w->change.again = w->pipeline.tick + RETRY_TICKS;

@@ -14,6 +14,7 @@
 #include "base/log/log.h"
 #include "client/ledger/parked.h"
 #include "client/ledger/recovery/recover.h"
+#include "meta/ledger/closing_time.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -44,7 +45,7 @@ read_fenced(const struct bk_named_log_writer *w, struct bk_ledger_meta *m)
 		    bk_writer_ledger(w->writer), BK_NO_WATCH, m, NULL);
 	if (status == BK_OK &&
 	    ((m->state == BK_LEDGER_OPEN && !has_claimed(own, m)) ||
-		m->ncustom != own->ncustom))
+		bk_count_client_keys(m) != bk_count_client_keys(own)))
 		return (BK_EFENCED);
 	return (status);
 }
