@@ -466,3 +466,23 @@ note() {
 	on web bk-add app.web <<<2
 	[ "$(bk-read app.web)" = $'1\n2' ]
 }
+
+@test "a writer with one copy says why it cannot move to a spare bookie" {
+	new_gated_cluster
+	list_machine web own
+	local input writer
+	mkfifo lines
+	on web bk-add --ensemble 1 --write-quorum 1 --ack-quorum 1 app.web <lines 2>writer.err 3>&- &
+	writer=$!
+	exec {input}>lines
+	echo 1 >&"$input"
+	wait_until 60 eval '[ "$(bk-read app.web 2>&1)" = 1 ]'
+	start_bookie b2 {input}>&-
+	stop b1
+	echo 2 >&"$input"
+	exec {input}>&-
+	wait_until 60 grep 'too few bookies respond' writer.err
+	start_bookie b1
+	wait "$writer" || fail "$(cat writer.err)"
+	[ "$(bk-read app.web)" = $'1\n2' ]
+}
