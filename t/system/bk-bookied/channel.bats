@@ -240,7 +240,7 @@ hub-pub: weather: permission denied" ]
 	kill -HUP "${pid[h1]}"
 	await_ready h1
 	[ "$(readiness)" = $'ready\n200' ]
-	hub-pub "${as_client[@]}" news -m hello
+	hub-pub "${as_client[@]}" --lossy news -m hello
 }
 
 # readiness: prints the body and the status code of the hub's /ready page.
