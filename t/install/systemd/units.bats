@@ -23,7 +23,7 @@ setup() {
 	chmod -R a+rX bin lib srv
 	{
 		echo "cluster $cluster"
-		display bk-operate.7 'Creating a cluster' 2 | grep -v ^cluster
+		display bk-operate.7 'Creating a cluster' 2 | grep -v -e ^cluster -e '\.listen '
 		printf '%s\n' 'ensemble 1' 'write-quorum 1' 'ack-quorum 1' \
 		    'listen 127.0.0.1:0' 'id b1'
 	} >config

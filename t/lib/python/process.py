@@ -82,6 +82,12 @@ def output_of(*command: str) -> str:
     return result.stdout
 
 
+def hides_last_entries(result: subprocess.CompletedProcess[str]) -> bool:
+    """Return whether bk-read failed only for the unconfirmed end of a dead writer."""
+    return (result.returncode == os.EX_TEMPFAIL
+            and result.stderr.rstrip().endswith("so read with --recover"))
+
+
 def run_as_step(*command: str) -> subprocess.CompletedProcess[str]:
     """Run a command that may fail, and print it with its output."""
     step(f"$ {shlex.join(command)}")

@@ -8,8 +8,8 @@ from subprocess import CompletedProcess
 
 from costs import Costs
 from hosts import Host
-from process import (Failure, Process, attempt, check_survivors, output_of, step,
-                     wait_until)
+from process import (Failure, Process, attempt, check_survivors, hides_last_entries,
+                     output_of, step, wait_until)
 from retention import History, Limits
 
 # Every line is unique, and can be recognized inside an entry of a hub.
@@ -170,7 +170,8 @@ class LogWriter(Writer):
         """Run a command that prints the log, check its lines and return them."""
         count = 0 if may_end_early else len(self.acknowledged())
         result = attempt(*command)
-        self.check_status(result)
+        if not (may_end_early and hides_last_entries(result)):
+            self.check_status(result)
         self.check_lines(result.stdout.splitlines(), count)
         return result.stdout.splitlines()
 

@@ -227,7 +227,7 @@ start_at() {
 	run -0 bk-add "${as_client[@]}" -m entry log
 	[[ $output = *"client.peers:1: this line does not apply to 127.0.0.1:${port[b1]},"* ]]
 	printf '%s\n' '* plain' "127.0.0.1:${port[h1]} tls" >client.peers
-	run -0 hub-pub --peers-file client.peers -m message news
+	run -0 hub-pub --lossy --peers-file client.peers -m message news
 	[[ $output = *'client.peers:2: this line does not apply to'* ]]
 }
 

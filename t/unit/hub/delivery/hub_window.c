@@ -89,7 +89,7 @@ test_resizing(void)
 	    "the window of the preferences is the minimum");
 	is_int(acknowledge(c, 140, 5000, BK_SECOND), 1000, "the rest arrives");
 	(void)acknowledge(c, 1000, 5000, 5 * BK_SECOND);
-	publish_batches(&w, 300);
+	publish_batches(&w, BK_HUB_GROWN_WINDOW_MAX / 1000 + 50);
 	is_int(w.hub.hub.counters.delivered, 1010,
 	    "an idle subscription returns to the minimum");
 	is_int(acknowledge(c, 1010, UINT64_MAX, 5 * BK_SECOND),
