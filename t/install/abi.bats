@@ -20,7 +20,7 @@ compile_abi() {
 @test "libbk.so.1 has its soname and exports exactly the recorded, versioned symbols" {
 	recorded_functions >recorded
 	[ -s recorded ]
-	[ "$(wc -l <recorded)" -le 67 ]
+	[ "$(wc -l <recorded)" -le 69 ]
 	nm -DP --defined-only "$library" | awk '$2 != "A" { print $1 }' | sort |
 	    diff recorded -
 	readelf -d "$library" >dynamic

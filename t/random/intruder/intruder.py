@@ -84,7 +84,9 @@ class Intruder:
     def send(self, *commands: str) -> tuple[str, str]:
         status, data = self.client.send(*commands)
         step(f"{'; '.join(commands)}: {status}")
-        if ".db" in data or "secret" in data:
+        # A cookie names the random directory of the test.
+        revealed = data.replace(os.getcwd(), "")
+        if ".db" in revealed or "secret" in revealed:
             raise Failure(f"a response reveals {data}")
         self.allowed += status == "OK"
         return status, data

@@ -45,7 +45,7 @@ publish() {
 # is_read_only HUB: the hub refuses messages, and keeps its shards.
 is_read_only() {
 	wait_until 60 grep -q 'topics are read-only' "$1.log"
-	run -75 hub-pub --wait=2 -m x t
+	run -75 hub-pub --lossy --wait=2 -m x t
 	[[ $output = *'too few writable bookies'* ]]
 	[ "$(metric "$1" shards)" -eq 2 ]
 	prints_nothing bk-ledger list
