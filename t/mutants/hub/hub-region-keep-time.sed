@@ -3,4 +3,4 @@
 # test: t/unit/hub/regions/hub_feed.c
 # case: messages are retained for a remote region for a limited time
 # expect: nothing is dropped within the time limit
-s/least_ms > rs->keep_ms/least_ms >= 0/
+s/least_ms <= rs->keep_ms/least_ms < 0/
