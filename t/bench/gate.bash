@@ -87,7 +87,7 @@ gate_bulk_rows() {
 # fleet_stores WORD: gives each machine this line, and waits until all have stored it.
 fleet_stores() {
 	local n end=$((SECONDS + 300))
-	for ((n = 1; n <= gate_machines; n++)); do echo "$1" >>"$dir/m$n.log"; done
+	for ((n = 1; n <= gate_machines; n++)); do echo "$1" >>"$dir/machines/$n/log"; done
 	until [ "$("$bin/bk-read" -q --match 'file.*' -o '%s\n' | grep -cx "$1")" = "$gate_machines" ]
 	do
 		((SECONDS < end)) || die "some machines did not store '$1'"
@@ -113,8 +113,12 @@ gate_fleet_rows() {
 	start_gated_server
 	for ((n = 1; n <= gate_machines; n++)); do
 		admit_sender "m$n" "$gate_port"
-		: >"$dir/m$n.log"
-		"$bin/bk-ship" -C "$dir/m$n.conf" -qF "file.m$n" "$dir/m$n.log" &
+		# In a shared directory, each line would wake all shippers.
+		mkdir -p "$dir/machines/$n"
+		: >"$dir/machines/$n/log"
+	done
+	for ((n = 1; n <= gate_machines; n++)); do
+		"$bin/bk-ship" -C "$dir/m$n.conf" -qF "file.m$n" "$dir/machines/$n/log" &
 		pids+=($!)
 	done
 	fleet_stores first
