@@ -70,12 +70,17 @@ open_file(const char *path)
 static int
 rename_to_new(const char *from, const char *to)
 {
-	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
-		return (0);
-	/* NFS does not support the flag. */
-	if (errno != EINVAL || link(from, to) == -1)
+	int fd = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), error;
+
+	if (fd == -1)
 		return (-1);
-	return (unlink(from));
+	(void)close(fd);
+	if (rename(from, to) == 0)
+		return (0);
+	error = errno;
+	(void)unlink(to);
+	errno = error;
+	return (-1);
 }
 
 /* If `path` is a non-empty regular file, rename it to the first free PATH.N. */

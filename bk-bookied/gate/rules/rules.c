@@ -234,7 +234,7 @@ check_writes(struct check *k)
 }
 
 static enum bk_status
-check_single_write(struct check k, int kind)
+check_single_write(struct check k, unsigned kind)
 {
 	struct bk_meta_call *call = k.call;
 	struct bk_meta_op op = {kind, call->path, call->data, call->version,

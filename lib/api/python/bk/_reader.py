@@ -57,7 +57,7 @@ class Reader(Handle, chain[Item]):
     """An iterator over items. It can continue after LostError."""
 
     # In a subclass of chain, other attributes are slow to access.
-    __slots__ = ("_decoded", "_items", "_supply", "_quick_pointer")
+    __slots__ = ("_decoded", "_items", "_quick_pointer", "_supply")
     _take: Callable[..., int]
 
     def __new__(cls: type[R]) -> R:

@@ -126,7 +126,8 @@ limit_of() {
 	wait_until 60 test -s a.out
 	for mode in --attach --shared --wait; do
 		run -75 sub -s x $mode --shared --in-order --drain --match 'c.*'
-		[ -z "$(sub --list -J | jq -r 'select(.per_topic) | .topic')" ]
+		sub --list -J >listed
+		prints_nothing jq -r 'select(.per_topic) | .topic' listed
 	done
 }
 

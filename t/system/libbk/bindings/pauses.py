@@ -84,4 +84,7 @@ async def aio() -> None:
 
 
 logging.getLogger("bk").addHandler(logging.FileHandler(LOG))
-{"topic": topic, "pattern": pattern, "aio": lambda: asyncio.run(aio())}[sys.argv[1]]()
+if sys.argv[1] == "aio":
+    asyncio.run(aio())
+else:
+    {"topic": topic, "pattern": pattern}[sys.argv[1]]()
