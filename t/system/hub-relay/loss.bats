@@ -88,7 +88,7 @@ is_forgotten() {
 	hub-pub -m 6 kept
 	[ "$(timeout 60 hub-sub -s a --peek bounded)" = "$(seq 3 6)" ]
 	# Reclaim needs a new index record, which a snapshot can delay by one batch.
-	publish_numbered filler 1 1600
+	BK_LOSSY=1 publish_numbered filler 1 1600
 	wait_until 120 ledger_is_deleted "$oldest"
 	hub-sub -s a --seek start -c 0 kept
 	[ "$(timeout 60 hub-sub -s a --peek kept | tail -n 4)" = "$(seq 3 6)" ]
