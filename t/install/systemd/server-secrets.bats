@@ -112,7 +112,7 @@ check_second_replacement() {
 # checks that a snapshot exists.
 replace_all_secrets() {
 	boot one web1
-	create_zookeeper_keys
+	create_zookeeper_keys one
 	ssh one bk-server export client >old.tgz
 	ssh web1 bk-server import <old.tgz
 	ssh one 'install -D /dev/null /var/lib/bk-zookeeper/version-2/snapshot.0

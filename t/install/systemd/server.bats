@@ -214,7 +214,7 @@ recover() (
 	grep -q 'three fresh machines' "$top/README"
 	boot one web1
 	ssh one systemctl start bk-cluster
-	run -0 create_zookeeper_keys
+	run -0 create_zookeeper_keys one
 	[[ $output = *'Growing to three servers'* ]]
 	refuses 78 'bk-server move' one bk-server rekey
 	follow 'Admitting a client machine' 1
@@ -232,7 +232,7 @@ recover() (
 	local mark=/etc/bk/client-keys/moving
 	boot one web1
 	ssh one 'systemctl start bk-cluster; bk-add -m line log'
-	create_zookeeper_keys
+	create_zookeeper_keys one
 	follow 'Admitting a client machine' 1
 	ssh one bk-server export client | ssh web1 bk-server import --replace
 	ssh web1 test -e $mark

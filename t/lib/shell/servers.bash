@@ -42,17 +42,17 @@ boot() {
 	done
 }
 
-# create_zookeeper_keys [MACHINE]: for a ZooKeeper on one machine alone, which saves booting two more.
+# create_zookeeper_keys MACHINE: for a lone ZooKeeper, which saves booting two more.
 # "bk-server keys one" would set up a server without ZooKeeper.
 create_zookeeper_keys() {
-	local machine=${1:-one}
+	local machine=$1
 	ssh "$machine" 'for file in machines server-keys; do . /usr/local/share/bk/bk-ledger/$file.sh; done
 	    zookeeper_keys '"$machine"
 }
 
 # Makes the machine one a secured cluster by itself.
 create_single_server() {
-	create_zookeeper_keys
+	create_zookeeper_keys one
 	ssh one 'echo ensemble 1 >>/etc/bk/config; bk-server create
 	    systemctl enable --now bk-server; bk-server init'
 }
