@@ -1,6 +1,8 @@
 /* http_content.c - examines the content type and the first bytes of a body. */
 #include "bk-add/listen/http_content.h"
 
+#include "base/text/prefix.h"
+#include "format/json_scan.h"
 #include "format/split/file_magic.h"
 
 #include <ctype.h>
@@ -14,13 +16,6 @@
 	"storing an HTTP body that is " what ", not lines; " remedy
 #define USE_JSON_LINES \
 	"set the sender's format to JSON lines (Format json_lines in Fluent Bit)"
-
-static bool
-begins_with(struct bk_bytes b, const char *text)
-{
-	return (
-	    b.len >= strlen(text) && memcmp(b.data, text, strlen(text)) == 0);
-}
 
 /* Return whether the first bytes include a control character that text does not have. */
 static bool
@@ -40,7 +35,8 @@ is_compressed(struct bk_bytes b)
 	bool has_zlib_header =
 	    b.len > 2 && b.data[0] == 0x78 && (0x7800 + b.data[1]) % 31 == 0;
 
-	return (bk_file_compression(b) != NULL || begins_with(b, "\xff\x06") ||
+	return (bk_file_compression(b) != NULL ||
+	    bk_begins_with(b, "\xff\x06") ||
 	    (has_zlib_header && (b.data[1] == 0x9c || has_control(b))));
 }
 
@@ -79,20 +75,14 @@ peek(struct bk_bytes b, size_t *at)
 static size_t
 json_end(struct bk_bytes b, size_t at)
 {
-	bool is_in_string = false;
+	struct bk_bytes rest = {b.data + at, b.len - at}, string;
+	uint8_t c;
 
-	for (size_t depth = 0; at < b.len; at++) {
-		uint8_t c = b.data[at];
-
-		if (c == '"')
-			is_in_string = !is_in_string;
-		else if (is_in_string)
-			at += c == '\\';
-		else if (c == '[' || c == '{')
+	for (size_t depth = 0; (c = bk_json_token(&rest, &string)) != 0;)
+		if (c == '[' || c == '{')
 			depth++;
 		else if ((c == ']' || c == '}') && --depth == 0)
-			return (at + 1);
-	}
+			return (b.len - rest.len);
 	return (SIZE_MAX);
 }
 
@@ -112,7 +102,7 @@ begins_object(struct bk_bytes b, size_t *at)
 static size_t
 text_start(struct bk_bytes b)
 {
-	return (begins_with(b, UTF8_BOM) ? strlen(UTF8_BOM) : 0);
+	return (bk_begins_with(b, UTF8_BOM) ? strlen(UTF8_BOM) : 0);
 }
 
 /* Return whether an array of objects is the whole body, or would be split into its lines. An
@@ -173,8 +163,8 @@ http_content_warning(const struct http_content *c)
 	/* protobuf begins with the byte of a newline if its field 1 is a message. */
 	if (has_type(c, "protobuf") || (b.data[0] == '\n' && has_control(b)))
 		return (NOT_LINES("protobuf", USE_JSON_LINES));
-	if (has_type(c, "vnd.fdo.journal") || begins_with(b, "__CURSOR=") ||
-	    begins_with(b, "__REALTIME_TIMESTAMP="))
+	if (has_type(c, "vnd.fdo.journal") || bk_begins_with(b, "__CURSOR=") ||
+	    bk_begins_with(b, "__REALTIME_TIMESTAMP="))
 		return (NOT_LINES("journald's export format",
 		    "use bk-journal, or send the output of journalctl -o json"));
 	if (is_json_array(c))

@@ -2,9 +2,8 @@
  * journal_json.h - reads the entries that journalctl prints as JSON.
  *
  * A value is a string, an array of bytes, or null. A repeated field is an array of such
- * values. A search parses every entry, so this does not use jansson, which allocates memory
- * for each field. The client library, which lies below this layer, finds the cursor of an
- * entry by itself; see bk_journal_cursor().
+ * values. The client library, which lies below this layer, finds the cursor of an entry by
+ * itself; see bk_journal_cursor().
  */
 #ifndef BK_JOURNAL_JSON_H
 #define BK_JOURNAL_JSON_H
@@ -37,6 +36,10 @@ struct bk_journal_fields {
  * unless the payload is an object with only the types of values that journalctl prints. */
 bool bk_journal_parse(struct bk_journal_fields *f, struct bk_bytes payload,
     uint8_t *space);
+/* Decodes the last value of a field, which must be valid JSON, into `out`, which must be as
+ * large. Null has NULL data. Returns false if journalctl prints no such value. */
+bool bk_journal_last_value(struct bk_bytes json, uint8_t *out,
+    struct bk_bytes *value);
 /* Decodes one string or array of bytes into a C string. Returns false if the value is
  * neither or contains a NUL, or unless `size` exceeds its encoded length. */
 bool bk_journal_decode(struct bk_bytes value, char *text, size_t size);

@@ -6,10 +6,15 @@
  */
 #include "format/split/container_line.h"
 
-#include <stdlib.h>
+#include "format/json_scan.h"
+
+#include <strings.h>
+#include <sys/param.h>
 
 /* Docker divides longer lines. */
 #define DOCKER_TEXT_MAX 16384
+/* JSON spells a byte with at most six, as in \u001b. */
+#define DOCKER_JSON_MAX ((size_t)6 * DOCKER_TEXT_MAX)
 
 struct fields {
 	struct bk_bytes time, stream;
@@ -48,49 +53,24 @@ parse_cri(struct bk_bytes line, struct fields *f, struct bk_container_line *e)
 	return (e->is_partial || equals(tags, "F"));
 }
 
-/* Decode the character of a JSON string at *at, which follows a backslash. */
-static unsigned
-take_escape(struct bk_bytes json, size_t *at)
+/* Return the length of the escape for a newline that ends a JSON string, or 0. */
+static size_t
+final_newline(struct bk_bytes json)
 {
-	static const char names[] = "bfnrt", values[] = "\b\f\n\r\t";
-	uint8_t c = json.data[(*at)++];
-	const char *name = memchr(names, c, sizeof(names) - 1);
-	char hex[5] = "";
+	const uint8_t *end = json.data + json.len;
+	size_t len, backslashes = 0;
 
-	if (c != 'u' || json.len - *at < 4)
-		return (name != NULL ? (uint8_t)values[name - names] : c);
-	memcpy(hex, json.data + *at, 4);
-	*at += 4;
-	return ((uint16_t)strtoul(hex, NULL, 16));
-}
-
-/* Docker writes no surrogate pairs, so an escape yields at most three bytes. */
-static void
-decode_text(struct bk_bytes json, struct bk_container_line *e)
-{
-	static uint8_t text[DOCKER_TEXT_MAX + 3];
-	unsigned c = 0;
-	size_t n = 0;
-
-	for (size_t at = 0; at < json.len;) {
-		bool is_escape = (c = json.data[at++]) == '\\' && at < json.len;
-
-		if (is_escape)
-			c = take_escape(json, &at);
-		if (n >= DOCKER_TEXT_MAX || (c == '\n' && at == json.len))
-			continue;
-		if (!is_escape || c < 0x80) {
-			text[n++] = (uint8_t)c;
-			continue;
-		}
-		if (c >= 0x800)
-			text[n++] = (uint8_t)(0xe0 | c >> 12);
-		text[n++] =
-		    (uint8_t)((c >= 0x800 ? 0x80 : 0xc0) | (c >> 6 & 0x3f));
-		text[n++] = (uint8_t)(0x80 | (c & 0x3f));
-	}
-	e->text = (struct bk_bytes){text, n};
-	e->is_partial = c != '\n';
+	if (json.len >= 2 && end[-1] == 'n')
+		len = 1;
+	else if (json.len >= 6 &&
+	    strncasecmp((const char *)end - 5, "u000a", 5) == 0)
+		len = 5;
+	else
+		return (0);
+	while (len + backslashes < json.len &&
+	    *(end - len - backslashes - 1) == '\\')
+		backslashes++;
+	return (backslashes % 2 == 1 ? len + 1 : 0);
 }
 
 static bool
@@ -99,38 +79,37 @@ parse_docker(struct bk_bytes line, struct fields *f,
 {
 	struct bk_bytes key = {0}, string;
 	int depth = 0;
+	uint8_t c;
 
-	for (size_t at = 0; at < line.len; at++) {
-		uint8_t c = line.data[at];
-
+	while ((c = bk_json_token(&line, &string)) != 0) {
 		depth += (c == '{') - (c == '}');
 		if (c == ',' && depth == 1)
 			key.data = NULL;
 		if (c != '"')
 			continue;
-		string.data = line.data + ++at;
-		while (at < line.len && line.data[at] != '"')
-			at += line.data[at] == '\\' ? 2 : 1;
-		if (at >= line.len)
-			return (false);
-		string.len = (size_t)(line.data + at - string.data);
 		if (key.data == NULL)
 			key = string;
 		else if (equals(key, "log"))
-			decode_text(string, e);
+			e->text = string;
 		else if (equals(key, "stream"))
 			f->stream = string;
 		else if (equals(key, "time"))
 			f->time = string;
 	}
-	return (e->text.data != NULL);
+	/* A quote remains if a string is not closed. */
+	if (e->text.data == NULL || memchr(line.data, '"', line.len) != NULL)
+		return (false);
+	e->is_escaped = true;
+	e->is_partial = final_newline(e->text) == 0;
+	e->text.len -= final_newline(e->text);
+	return (true);
 }
 
-struct bk_container_line
-bk_container_line_parse(struct bk_bytes line, struct bk_time_context *c)
+static struct bk_container_line
+parse_envelope(struct bk_bytes line, struct bk_time_context *c,
+    struct bk_written_time *t)
 {
 	struct bk_container_line e = {0};
-	struct bk_written_time t;
 	struct fields f = {0};
 	struct bk_bytes rest = line;
 
@@ -140,10 +119,36 @@ bk_container_line_parse(struct bk_bytes line, struct bk_time_context *c)
 	if (rest.len == 0 ||
 	    !(*rest.data == '{' ? parse_docker : parse_cri)(rest, &f, &e) ||
 	    (!equals(f.stream, "stdout") && !equals(f.stream, "stderr")) ||
-	    f.time.len == 0 || !bk_time_parse(BK_SYNTAX_ISO, f.time, c, &t))
+	    f.time.len == 0 || !bk_time_parse(BK_SYNTAX_ISO, f.time, c, t))
 		return ((struct bk_container_line){.text = line});
 	e.stream = equals(f.stream, "stdout") ? BK_CONTAINER_STDOUT :
 						BK_CONTAINER_STDERR;
-	e.ms = bk_time_resolve(&t, c);
+	return (e);
+}
+
+struct bk_container_line
+bk_container_line_locate(struct bk_bytes line, struct bk_time_context *c)
+{
+	struct bk_written_time t;
+
+	return (parse_envelope(line, c, &t));
+}
+
+struct bk_container_line
+bk_container_line_parse(struct bk_bytes line, struct bk_time_context *c)
+{
+	static uint8_t text[DOCKER_JSON_MAX];
+	struct bk_written_time t;
+	struct bk_container_line e = parse_envelope(line, c, &t);
+
+	if (e.stream != 0)
+		e.ms = bk_time_resolve(&t, c);
+	if (e.is_escaped) {
+		e.text.len = MIN(e.text.len, sizeof(text));
+		e.text.len = bk_json_unescape(e.text, text);
+		e.text =
+		    (struct bk_bytes){text, MIN(e.text.len, DOCKER_TEXT_MAX)};
+		e.is_escaped = false;
+	}
 	return (e);
 }

@@ -12,11 +12,16 @@ struct bk_container_line {
 	int64_t ms;
 	uint8_t stream;
 	bool is_partial; /* The text continues in the stream's next line. */
+	bool is_escaped; /* The text needs bk_json_unescape(). */
 };
 
 /* Parse a line of CRI or of Docker's json-file. For any other line, `text` is the whole line
  * and the other members are 0. The text may be in a static buffer. `c` only saves work. */
 struct bk_container_line bk_container_line_parse(struct bk_bytes line,
+    struct bk_time_context *c);
+/* Like bk_container_line_parse(), but the text stays in the line and may be escaped, and
+ * `ms` is 0. */
+struct bk_container_line bk_container_line_locate(struct bk_bytes line,
     struct bk_time_context *c);
 
 #endif

@@ -1,0 +1,344 @@
+/* json_scan.c - finds the strings, members and values of JSON, and decodes escapes. */
+#include "format/json_scan.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
+/* jansson has the same limit. */
+#define DEPTH_MAX 2048
+#define REPLACEMENT 0xfffd
+#define INLINE static inline __attribute__((always_inline))
+
+/* Return the first quote or backslash from p on, or else `end`. */
+INLINE const uint8_t *
+find_special(const uint8_t *p, const uint8_t *end)
+{
+#ifdef __SSE2__
+	for (; end - p >= (ptrdiff_t)sizeof(__m128i); p += sizeof(__m128i)) {
+		__m128i v = _mm_loadu_si128((const void *)p);
+		int mask =
+		    _mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')) |
+			_mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
+
+		if (mask != 0)
+			return (p + (unsigned)__builtin_ctz((unsigned)mask));
+	}
+#endif
+	while (p < end && *p != '"' && *p != '\\')
+		p++;
+	return (p);
+}
+
+INLINE const uint8_t *
+string_end(const uint8_t *p, const uint8_t *end, bool *has_escapes)
+{
+	*has_escapes = false;
+	for (p++; (p = find_special(p, end)) < end && *p != '"'; p += 2) {
+		*has_escapes = true;
+		if (p + 1 == end)
+			return (end);
+	}
+	return (p);
+}
+
+const uint8_t *
+bk_json_string_end(const uint8_t *quote, const uint8_t *end)
+{
+	return (string_end(quote, end, &(bool){false}));
+}
+
+/* Return the value of the escape at p if it has this letter and `n` digits, or -1. */
+static long
+hex_escape(const uint8_t *p, const uint8_t *end, char letter, int n)
+{
+	char digits[5] = "";
+
+	if (end - p < 2 + n || p[0] != '\\' || p[1] != (uint8_t)letter)
+		return (-1);
+	for (int i = 0; i < n; i++)
+		if (!isxdigit((uint8_t)(digits[i] = (char)p[2 + i])))
+			return (-1);
+	return (strtol(digits, NULL, 16));
+}
+
+bool
+bk_json_has_hex_escape(uint8_t byte)
+{
+	return (byte < ' ' || byte > '~' || byte == '"' || byte == '\\');
+}
+
+/* Decode the escape at p, advance *out, and return the length of the escape. */
+static size_t
+decode_escape(const uint8_t *p, const uint8_t *end, uint8_t **out)
+{
+	static const uint8_t bytes[UINT8_MAX + 1] = {['"'] = '"',
+	    ['\\'] = '\\',
+	    ['/'] = '/',
+	    ['b'] = '\b',
+	    ['f'] = '\f',
+	    ['n'] = '\n',
+	    ['r'] = '\r',
+	    ['t'] = '\t'};
+	static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+	long c, low;
+	int more;
+
+	if (end - p > 1 && bytes[p[1]] != 0) {
+		*(*out)++ = bytes[p[1]];
+		return (2);
+	}
+	if ((c = hex_escape(p, end, 'u', 4)) == -1) {
+		bool is_byte = (c = hex_escape(p, end, 'x', 2)) != -1 &&
+		    bk_json_has_hex_escape((uint8_t)c);
+
+		*(*out)++ = is_byte ? (uint8_t)c : '\\';
+		return (is_byte ? 4 : 1);
+	}
+	if (c >= 0xd800 && c < 0xdc00 &&
+	    (low = hex_escape(p + 6, end, 'u', 4)) >= 0xdc00 && low < 0xe000)
+		c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
+	else if (c >= 0xd800 && c < 0xe000)
+		c = REPLACEMENT;
+	more = (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
+	*(*out)++ = (uint8_t)(lead[more] | c >> (6 * more));
+	while (more-- > 0)
+		*(*out)++ = (uint8_t)(0x80 | ((c >> (6 * more)) & 0x3f));
+	return (c >= 0x10000 ? 12 : 6);
+}
+
+size_t
+bk_json_unescape(struct bk_bytes text, uint8_t *out)
+{
+	const uint8_t *p = text.data, *end = p + text.len;
+	uint8_t *to = out;
+
+	while (p < end)
+		if (*p == '\\')
+			p += decode_escape(p, end, &to);
+		else
+			*to++ = *p++;
+	return ((size_t)(to - out));
+}
+
+bool
+bk_json_has_valid_escapes(struct bk_bytes text)
+{
+	const uint8_t *p = text.data, *end = p + text.len;
+	uint8_t space[4] = {0};
+
+	for (size_t len;
+	     p < end && (p = memchr(p, '\\', (size_t)(end - p))) != NULL;
+	     p += len) {
+		long c = hex_escape(p, end, 'u', 4);
+		bool is_surrogate = c >= 0xd800 && c < 0xe000;
+
+		len = decode_escape(p, end, &(uint8_t *){space});
+		if (len != (is_surrogate ? 12 : c != -1 ? 6 : 2))
+			return (false);
+	}
+	return (true);
+}
+
+/* Move *p past white space. Return the next byte, or 0 at the end. */
+INLINE uint8_t
+peek(const uint8_t **p, const uint8_t *end)
+{
+	for (; *p < end; ++*p)
+		if (__builtin_expect(**p > ' ', 1) ||
+		    (**p != ' ' && **p != '\t' && **p != '\n' && **p != '\r'))
+			return (**p);
+	return (0);
+}
+
+/* The skip_*() functions return the end of what they skip, or NULL if it is malformed. */
+
+INLINE const uint8_t *
+skip_digits(const uint8_t *p, const uint8_t *end)
+{
+	const uint8_t *first = p;
+
+	while (p < end && *p >= '0' && *p <= '9')
+		p++;
+	return (p > first ? p : NULL);
+}
+
+static const uint8_t *
+skip_word(const uint8_t *p, const uint8_t *end)
+{
+	static const char *const words[] = {"true", "false", "null", "NaN",
+	    "Infinity", "-Infinity"};
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+		const uint8_t *at = p;
+		const char *word = words[i];
+
+		for (; *word != '\0' && at < end && *at == (uint8_t)*word;
+		     word++)
+			at++;
+		if (*word == '\0')
+			return (at);
+	}
+	return (NULL);
+}
+
+INLINE const uint8_t *
+skip_scalar(const uint8_t *start, const uint8_t *end)
+{
+	const uint8_t *p = start;
+
+	if (*p == '"') {
+		p = string_end(p, end, &(bool){false});
+		return (p < end ? p + 1 : NULL);
+	}
+	p += *p == '-';
+	if ((p = p < end && *p == '0' ? p + 1 : skip_digits(p, end)) == NULL)
+		return (skip_word(start, end));
+	if (p < end && *p == '.' && (p = skip_digits(p + 1, end)) == NULL)
+		return (NULL);
+	if (p == end || (*p != 'e' && *p != 'E'))
+		return (p);
+	p++;
+	return (skip_digits(p + (p < end && (*p == '+' || *p == '-')), end));
+}
+
+/* Skip what precedes a value inside the brackets that `closer` ends: a comma, unless the
+ * value is the first, and in an object its key. */
+INLINE const uint8_t *
+skip_to_value(const uint8_t *p, const uint8_t *end, uint8_t closer,
+    bool has_begun, struct bk_json_member *m)
+{
+	if (has_begun && *p++ != ',')
+		return (NULL);
+	if (closer == '}') {
+		if (peek(&p, end) != '"')
+			return (NULL);
+		m->key.data = p + 1;
+		if ((p = string_end(p, end, &m->key_has_escapes)) == end)
+			return (NULL);
+		m->key.len = (size_t)(p++ - m->key.data);
+		if (peek(&p, end) != ':')
+			return (NULL);
+		p++;
+	}
+	return (peek(&p, end) != 0 ? p : NULL);
+}
+
+INLINE uint8_t
+closer_of(uint8_t c)
+{
+	return (c == '{' ? '}' : c == '[' ? ']' : 0);
+}
+
+/* This function does not recurse, because the stack of a fiber is small. */
+static __attribute__((noinline)) const uint8_t *
+skip_nested(const uint8_t *p, const uint8_t *end)
+{
+	uint8_t closers[DEPTH_MAX - 1] = {0};
+	struct bk_json_member m;
+	size_t depth = 0;
+
+	for (;;) {
+		bool opens = closer_of(*p) != 0;
+
+		if (opens && depth == sizeof(closers))
+			return (NULL);
+		if (opens)
+			closers[depth++] = closer_of(*p++);
+		else if ((p = skip_scalar(p, end)) == NULL)
+			return (NULL);
+		for (; depth > 0 && peek(&p, end) == closers[depth - 1]; p++) {
+			depth--;
+			opens = false;
+		}
+		if (depth == 0)
+			return (p);
+		if (p == end ||
+		    (p = skip_to_value(p, end, closers[depth - 1], !opens,
+			 &m)) == NULL)
+			return (NULL);
+	}
+}
+
+struct bk_json_scan
+bk_json_scan(struct bk_bytes text)
+{
+	const uint8_t *p = text.data, *end = text.len > 0 ? p + text.len : p;
+	uint8_t closer = closer_of(peek(&p, end));
+
+	return ((struct bk_json_scan){closer != 0 ? p + 1 : end, end,
+	    .closer = closer});
+}
+
+bool
+bk_json_next(struct bk_json_scan *s, struct bk_json_member *m)
+{
+	const uint8_t *p = s->at, *end = s->end, *value;
+	uint8_t c = peek(&p, end);
+
+	s->at = end;
+	if (c == 0)
+		return (false);
+	if (c == s->closer) {
+		p++;
+		(void)peek(&p, end);
+		s->is_valid = p == end;
+		return (false);
+	}
+	*m = (struct bk_json_member){0};
+	if ((value = skip_to_value(p, end, s->closer, s->has_begun, m)) ==
+		NULL ||
+	    (p = closer_of(*value) != 0 ? skip_nested(value, end) :
+					  skip_scalar(value, end)) == NULL)
+		return (false);
+	m->value = (struct bk_bytes){value, (size_t)(p - value)};
+	s->at = p;
+	s->has_begun = true;
+	return (true);
+}
+
+uint8_t
+bk_json_token(struct bk_bytes *rest, struct bk_bytes *string)
+{
+	static const bool is_token[UINT8_MAX + 1] = {['"'] = true,
+	    ['{'] = true,
+	    ['}'] = true,
+	    ['['] = true,
+	    [']'] = true,
+	    [','] = true,
+	    [':'] = true};
+	const uint8_t *p = rest->data, *end = p + rest->len, *last;
+
+	while (p < end && !is_token[*p])
+		p++;
+	last = p < end && *p == '"' ? bk_json_string_end(p, end) : p;
+	if (last == end)
+		return (0);
+	if (*p == '"')
+		*string = (struct bk_bytes){p + 1, (size_t)(last - p - 1)};
+	*rest = (struct bk_bytes){last + 1, (size_t)(end - last - 1)};
+	return (*p);
+}
+
+size_t
+bk_json_object_start(struct bk_bytes text)
+{
+	bool is_quoted = false;
+
+	for (size_t at = text.len, depth = 0; at-- > 0;) {
+		uint8_t c = text.data[at];
+
+		/* A backslash cannot precede the quote that opens a string. */
+		if (c == '"')
+			is_quoted =
+			    !is_quoted || (at > 0 && text.data[at - 1] == '\\');
+		else if (!is_quoted && c == '}')
+			depth++;
+		else if (!is_quoted && c == '{' && --depth == 0)
+			return (at);
+	}
+	return (text.len);
+}

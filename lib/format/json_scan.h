@@ -1,0 +1,59 @@
+/*
+ * json_scan.h - reads JSON in place, without allocating memory.
+ *
+ * The scanner checks the structure of a document, and accepts what programs really log:
+ * the numbers NaN and Infinity, and any bytes and escapes in a string.
+ */
+#ifndef BK_JSON_SCAN_H
+#define BK_JSON_SCAN_H
+
+#include "base/buf.h"
+
+/* Return the quote that closes the string which opens at `quote`, or else `end`. */
+const uint8_t *bk_json_string_end(const uint8_t *quote, const uint8_t *end);
+/* Decode the text between a string's quotes into `out`, which must be as large as that
+ * text, and return the length. An unpaired surrogate becomes U+FFFD. Web servers write
+ * \xNN for quotes, backslashes and unprintable bytes; other unknown escapes are kept. */
+size_t bk_json_unescape(struct bk_bytes text, uint8_t *out);
+/* Return whether all escapes in a text are those of JSON, with paired surrogates. */
+bool bk_json_has_valid_escapes(struct bk_bytes text);
+/* Return whether a byte is one of those for which \xNN is decoded. */
+bool bk_json_has_hex_escape(uint8_t byte);
+
+/* Return the text between the quotes of a string. */
+static inline struct bk_bytes
+bk_json_unquote(struct bk_bytes string)
+{
+	return ((struct bk_bytes){string.data + 1, string.len - 2});
+}
+
+struct bk_json_scan {
+	const uint8_t *at, *end;
+	uint8_t closer; /* The bracket that ends the object or array. */
+	bool has_begun; /* A member has been read. */
+	/* The closer has been read, and only white space follows it. */
+	bool is_valid;
+};
+
+struct bk_json_member {
+	struct bk_bytes key; /* It has no quotes, and is empty in an array. */
+	bool key_has_escapes;
+	struct bk_bytes value; /* Its first byte shows its type. */
+};
+
+/* Begin to read the object or array that `text` should be. */
+struct bk_json_scan bk_json_scan(struct bk_bytes text);
+/* Read the next member or element. Return false at the end or at an error. */
+bool bk_json_next(struct bk_json_scan *s, struct bk_json_member *m);
+
+/* The functions below are for text that may be malformed or cut off. */
+
+/* Remove the next string, bracket, comma or colon from *rest, with any text before it.
+ * Return its first byte, or 0 if there is none or the string is not closed. Set *string
+ * to the text between a string's quotes. */
+uint8_t bk_json_token(struct bk_bytes *rest, struct bk_bytes *string);
+/* Return the offset of the opening brace that matches the closing one at the end of
+ * `text`, or else text.len. */
+size_t bk_json_object_start(struct bk_bytes text);
+
+#endif
