@@ -154,6 +154,10 @@ void bk_ingest_resume(struct bk_ingest *f);
  * failure determines the exit status. */
 void bk_ingest_failed(struct bk_ingest *f, enum bk_status status);
 
+/* Make each child end its input. Unless `at_once` is set, a child first adds the
+ * item that it has read. */
+void bk_ingest_stop_children(struct bk_ingest *parent, bool at_once);
+
 /* During ops.close(), return whether the input has ended without an error. */
 bool bk_ingest_has_all_input(const struct bk_ingest *f);
 

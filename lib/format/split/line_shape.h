@@ -1,4 +1,4 @@
-/* line_shape.h - classifies a single line as a stack frame, a JSON object or other text. */
+/* line_shape.h - classifies a single line as a part of a stack trace, or as other text. */
 #ifndef BK_LINE_SHAPE_H
 #define BK_LINE_SHAPE_H
 
@@ -9,8 +9,16 @@
 enum bk_line_shape {
 	BK_LINE_EMPTY,
 	/* An indented line, or a line of a trace that is printed without indentation: a stack
-	 * frame of PHP or Ruby, or a register in a crash report of Go. */
+	 * frame of PHP or Ruby, a register in a crash report of Go, or a fixed sentence. */
 	BK_LINE_FRAME,
+	BK_LINE_PYTHON_FRAME, /* The exception follows the frames. */
+	BK_LINE_HEAD,         /* It begins a trace if a frame follows. */
+	BK_LINE_SURE_HEAD,    /* It begins a trace, even one without frames. */
+	BK_LINE_EXCEPTION, /* A sure head, unless it follows Python's frames. */
+	BK_LINE_PANIC, /* It begins a panic of Rust, whose message is the next line. */
+	BK_LINE_END, /* It may follow the last frame, as a closing brace does. */
+	BK_LINE_EVENT, /* An HTTP request, or a message that begins with its severity. */
+	BK_LINE_ERROR, /* A message of severity ERROR or higher, which a trace may follow. */
 	BK_LINE_OBJECT, /* A whole JSON object. */
 	BK_LINE_TEXT,
 };

@@ -22,35 +22,36 @@ struct bk_record {
 	size_t resumes_at; /* Where an interrupted stack trace continues. */
 };
 
-/* The line counters of struct bk_trace_position stop at this value. */
-#define BK_LINES_FAR UINT8_MAX
-#define BK_ROUTINE_WORDS 4
+#define BK_ROUTINE_WORDS 6
 
-/* How a stretch of undated lines ends; see splitter_traces.c. */
-enum bk_stretch_end {
-	BK_STRETCH_UNKNOWN, /* The stretch continues after the measured lines. */
-	BK_STRETCH_AT_FRAME,
-	BK_STRETCH_CLOSED, /* A record starts, or the input has paused. */
+/* What the last line that was not empty was; see splitter_traces.c. */
+enum bk_last_line {
+	BK_LAST_OTHER, /* It is an entry of its own. */
+	BK_LAST_TITLE, /* A trace may follow it, as it may follow a dated line. */
+	BK_LAST_FRAME,
+	BK_LAST_IN_TRACE,
+	BK_LAST_UNDECIDED, /* The input has paused before a frame could follow. */
 };
 
 /* The state of splitter_traces.c. */
 struct bk_traces {
 	/* The position of the next line. */
 	struct bk_trace_position {
-		/* The lines since the last dated line, and since the record's last frame.
-		 * Each is BK_LINES_FAR if no such line is in reach. */
-		uint8_t since_date, since_frame;
-		/* The number of measured lines that remain in the stretch. */
-		uint8_t left;
-		uint8_t end; /* An enum bk_stretch_end, unless `left` is 0. */
-		/* True if the last line that was not empty began with a routine word. */
-		bool follows_routine;
+		uint8_t last; /* An enum bk_last_line. */
+		/* How many of the next lines are known to lead to a frame, and known not to. */
+		uint8_t leading, stray;
+		/* How many more lines may join the trace without a frame. */
+		uint8_t tail;
+		/* True between the head of a trace and its first frame. */
+		bool has_head;
 		/* True if a JSON object has started a record since the last dated line. */
 		bool follows_object;
 	} at;
-	/* The first words of the lines that come in long series, such as requests. */
-	uint64_t routine_words[BK_ROUTINE_WORDS];
-	unsigned nlearned; /* Counts the overwritten words too. */
+	/* The first words of the lines that were entries of their own, such as requests. */
+	struct bk_routine_word {
+		uint64_t word;
+		uint8_t count;
+	} routine[BK_ROUTINE_WORDS];
 };
 
 /* The state for spec.line_time and spec.multiline. */
@@ -154,7 +155,7 @@ enum bk_joining { BK_LINE_STARTS, BK_LINE_JOINS, BK_LINE_WAITS };
 static inline void
 bk_traces_note_dated(struct bk_traces *t)
 {
-	t->at = (struct bk_trace_position){.since_frame = BK_LINES_FAR};
+	t->at = (struct bk_trace_position){.last = BK_LAST_TITLE};
 }
 
 /* Decide whether the undated line at the offset `at` starts a record or joins the current one.
@@ -172,6 +173,8 @@ void bk_splitter_note_input(struct bk_splitter *c, size_t len);
 int64_t bk_splitter_review_step(struct bk_splitter *c, size_t at, int64_t ms);
 /* Return the time in an entry that is not a record, or 0. */
 int64_t bk_splitter_find_time(struct bk_splitter *c, struct bk_bytes entry);
+/* Report once that a time needs an unknown TZ. Return false if the input must stop. */
+bool bk_splitter_tolerates_zone(const struct bk_splitter *c);
 /* Return the time for the entry that was just consumed. */
 struct bk_entry_time bk_splitter_date(struct bk_splitter *c, int64_t line_ms);
 

@@ -1,50 +1,77 @@
 /*
  * splitter_traces.c - decides whether an undated line continues a record, when joining is
- * implied rather than requested with --multiline. bk-shipping(7) states the rule.
+ * implied rather than requested with --multiline. It does so only as part of a stack trace.
  *
- * Stack frames and empty lines always continue a record. The other undated lines form
- * stretches, which end at a frame or at the start of a record. Whether a line joins depends on
- * the length and the end of its stretch, so the record waits until those are known.
+ * A trace consists of frames, the lines that lead to a frame, and the exception that Python
+ * prints after its frames. line_shape.h recognizes a frame, and the head with which a trace
+ * begins. The record waits until it is known whether a line leads to a frame.
  */
 #include "format/split/line_shape.h"
 #include "format/split/splitter_impl.h"
 
 #include <assert.h>
-#include <sys/param.h>
 
-/* The most lines that continue a dated line merely because they follow it. */
-#define RUN_MAX 100
-/* A line is near a frame if it is at most this many lines away. */
-#define NEAR_MAX 10
-/* A word is routine if it begins this many lines of a stretch that is far from a dated line. */
-#define ROUTINE_MIN 7
+/* The most lines of an exception's message before a frame, and after Python's frames. */
+#define MESSAGE_MAX 100
+#define TAIL_MAX 11
+/* A word is routine once it has begun this many undated entries. */
+#define ROUTINE_MIN 2
+/* After Python's frames, a series of this many lines with one first word is not a message. */
+#define SERIES_MIN 7
 
-static_assert(RUN_MAX < BK_LINES_FAR, "the counters must pass every limit");
+/* What the search for the next frame has found. */
+struct outlook {
+	enum { FRAME, NO_FRAME, PAUSE } end;
+	uint8_t lines; /* The lines before that end. */
+	/* How many of those lines begin with the same word as the first. */
+	uint8_t series;
+};
 
-static bool
-is_routine(const struct bk_traces *t, uint64_t word)
+static void
+count_down(uint8_t *lines)
 {
-	for (size_t i = 0; i < BK_ROUTINE_WORDS; i++)
-		if (t->routine_words[i] == word)
-			return (true);
-	return (false);
+	if (*lines > 0)
+		--*lines;
 }
 
-/* Remember the routine words among the first words of a stretch, and forget the oldest. */
+/* Count the first word of an entry. A new word replaces the rarest. */
 static void
-learn_routine(struct bk_traces *t, const uint64_t *words, size_t n)
+learn_word(struct bk_traces *t, uint64_t word)
 {
-	for (size_t i = 0; i + ROUTINE_MIN <= n; i++) {
-		size_t count = 0;
+	struct bk_routine_word *slot = t->routine;
 
-		if (is_routine(t, words[i]))
-			continue;
-		for (size_t k = i; k < n; k++)
-			count += words[k] == words[i];
-		if (count >= ROUTINE_MIN)
-			t->routine_words[t->nlearned++ % BK_ROUTINE_WORDS] =
-			    words[i];
-	}
+	for (size_t i = 1; i < BK_ROUTINE_WORDS && slot->word != word; i++)
+		if (t->routine[i].word == word ||
+		    t->routine[i].count < slot->count)
+			slot = &t->routine[i];
+	if (slot->word != word)
+		*slot = (struct bk_routine_word){.word = word};
+	if (slot->count < UINT8_MAX)
+		slot->count++;
+}
+
+/* Return whether a line looks like an ordinary entry, such as a request, and not like a part
+ * of a trace. */
+static bool
+is_routine(const struct bk_traces *t, enum bk_line_shape shape, uint64_t word)
+{
+	for (size_t i = 0; i < BK_ROUTINE_WORDS && shape == BK_LINE_TEXT; i++)
+		if (t->routine[i].word == word)
+			return (t->routine[i].count >= ROUTINE_MIN);
+	return (shape == BK_LINE_EVENT || shape == BK_LINE_ERROR);
+}
+
+static bool
+is_head(enum bk_line_shape shape)
+{
+	return (shape == BK_LINE_HEAD || shape == BK_LINE_SURE_HEAD ||
+	    shape == BK_LINE_EXCEPTION || shape == BK_LINE_PANIC);
+}
+
+static bool
+is_frame(enum bk_line_shape shape)
+{
+	return (shape == BK_LINE_FRAME || shape == BK_LINE_PYTHON_FRAME);
 }
 
 static bool
@@ -54,153 +81,150 @@ has_json_lines(const struct bk_splitter *c)
 	    bk_time_finder_reads_json(&c->log->dater->finder));
 }
 
-/* Return whether the measured stretch ends soon enough after a dated line. */
-static bool
-is_short_run(const struct bk_trace_position *p)
+/* Search for the frame to which the line before the offset `at` leads. The message after a head
+ * may quote routine lines, but a head that follows those belongs to another trace. */
+static struct outlook
+find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
+    bool has_head, bool allows_head)
 {
-	return (
-	    p->end != BK_STRETCH_UNKNOWN && p->since_date + p->left <= RUN_MAX);
-}
-
-/* Find the end of the stretch that has `line` and continues at the offset `at`. Return false
- * if that depends on lines that have not arrived. */
-static bool
-measure_stretch(struct bk_splitter *c, struct bk_bytes line, size_t at)
-{
-	struct bk_trace_position *p = &c->log->traces.at;
 	struct bk_time_finder finder = c->log->dater->finder;
-	enum bk_stretch_end end = BK_STRETCH_UNKNOWN;
-	uint64_t words[RUN_MAX + 1];
-	size_t nwords = 1, limit = at + c->spec.max;
-	uint8_t lines = 1;
+	struct outlook o = {NO_FRAME, 1, 1};
+	size_t limit = at + c->spec.max;
+	struct bk_bytes line = {0};
 	int64_t ms;
 
-	words[0] = bk_line_first_word(line);
 	finder.context.is_quiet = true;
-	while (end == BK_STRETCH_UNKNOWN && lines <= RUN_MAX && at < limit) {
+	for (; o.lines <= MESSAGE_MAX && at < limit; o.lines++) {
 		bool is_complete = bk_splitter_line_at(c, at, &line);
-		bool is_oversized = line.len > c->spec.max;
 		enum bk_line_shape shape;
+		uint64_t word;
 
-		if (!is_complete && !is_oversized && !c->eof &&
-		    !c->log->record.is_flushed)
-			return (false);
-		shape = is_complete ? bk_line_shape(line) : BK_LINE_EMPTY;
-		if (!is_complete || is_oversized ||
-		    bk_time_finder_read(&finder, line, &ms) ||
-		    (shape == BK_LINE_OBJECT && has_json_lines(c))) {
-			end = BK_STRETCH_CLOSED;
-		} else if (shape == BK_LINE_FRAME) {
-			end = BK_STRETCH_AT_FRAME;
-		} else {
-			if (shape != BK_LINE_EMPTY)
-				words[nwords++] = bk_line_first_word(line);
-			lines++;
-			at += line.len + c->spec.delim_len;
+		if (!is_complete && line.len <= c->spec.max)
+			o.end = PAUSE;
+		if (!is_complete || line.len > c->spec.max ||
+		    bk_time_finder_read(&finder, line, &ms))
+			break;
+		shape = bk_line_shape(line);
+		word = bk_line_first_word(line);
+		if (is_frame(shape))
+			o.end = FRAME;
+		if (is_frame(shape) || (is_head(shape) && !allows_head) ||
+		    (shape == BK_LINE_OBJECT && has_json_lines(c)))
+			break;
+		if (is_routine(&c->log->traces, shape, word)) {
+			allows_head = false;
+			if (!has_head)
+				break;
 		}
+		if (word == first_word)
+			o.series++;
+		at += line.len + c->spec.delim_len;
 	}
-	p->left = lines;
-	p->end = (uint8_t)end;
-	if (!is_short_run(p))
-		learn_routine(&c->log->traces, words, nwords);
-	return (true);
-}
-
-/* Return whether the line at the offset `at` is a JSON object in the current stretch. */
-static bool
-precedes_object(const struct bk_splitter *c, size_t at)
-{
-	struct bk_bytes line;
-
-	return (c->log->traces.at.left > 1 &&
-	    bk_splitter_line_at(c, at, &line) &&
-	    bk_line_shape(line) == BK_LINE_OBJECT);
-}
-
-static bool
-is_near_frame(const struct bk_trace_position *p)
-{
-	/* A line joins the next frame only if the record so far is near a frame too. */
-	bool is_gap_short =
-	    p->left < NEAR_MAX || p->since_frame + p->left <= 2 * NEAR_MAX;
-	bool leads_to_frame = p->end == BK_STRETCH_AT_FRAME &&
-	    !p->follows_routine && is_gap_short;
-
-	return (p->since_frame < NEAR_MAX || leads_to_frame);
-}
-
-static void
-count_line(struct bk_trace_position *p)
-{
-	if (p->since_date < BK_LINES_FAR)
-		p->since_date++;
-	if (p->since_frame < BK_LINES_FAR)
-		p->since_frame++;
-	if (p->left > 0)
-		p->left--;
+	return (o);
 }
 
 static enum bk_joining
-begin_object(struct bk_trace_position *p)
+begin_entry(struct bk_traces *t, enum bk_line_shape shape, uint64_t word)
 {
-	count_line(p);
-	*p = (struct bk_trace_position){.since_date = p->since_date,
-	    .since_frame = BK_LINES_FAR,
-	    .follows_object = true};
+	bool is_title = shape == BK_LINE_OBJECT || shape == BK_LINE_ERROR;
+
+	if (shape == BK_LINE_TEXT)
+		learn_word(t, word);
+	t->at = (struct bk_trace_position){.last = is_title ? BK_LAST_TITLE :
+							      BK_LAST_OTHER,
+	    .stray = t->at.stray,
+	    .follows_object = t->at.follows_object || shape == BK_LINE_OBJECT};
 	return (BK_LINE_STARTS);
+}
+
+/* Account for a line of a trace. The trace starts a record if the last line is unrelated. */
+static enum bk_joining
+extend_trace(struct bk_trace_position *p, enum bk_line_shape shape)
+{
+	bool starts = p->last == BK_LAST_OTHER ||
+	    (p->last == BK_LAST_UNDECIDED && is_head(shape) && !p->has_head);
+
+	p->last = BK_LAST_IN_TRACE;
+	p->has_head |= is_head(shape);
+	count_down(&p->tail);
+	if (shape == BK_LINE_PANIC)
+		p->tail = 1;
+	return (starts ? BK_LINE_STARTS : BK_LINE_JOINS);
 }
 
 /* Judge a line that is neither empty nor a frame. */
 static enum bk_joining
-judge_text(struct bk_splitter *c, struct bk_bytes line, size_t next,
-    bool is_object, bool is_first)
+judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
+    enum bk_line_shape shape)
 {
 	struct bk_traces *t = &c->log->traces;
 	struct bk_trace_position *p = &t->at;
 	uint64_t word = bk_line_first_word(line);
-	/* Between a dated line and its first frame is a message, which may quote anything. */
-	bool may_be_message =
-	    p->since_date < RUN_MAX && p->since_frame == BK_LINES_FAR;
-	bool needs_stretch =
-	    !is_first && (may_be_message || !is_routine(t, word));
-	bool is_measured =
-	    p->left > (p->end == BK_STRETCH_UNKNOWN ? NEAR_MAX : 0);
-	bool is_message, joins = false;
+	bool has_head = p->has_head || is_head(shape);
+	bool is_usual = is_routine(t, shape, word);
+	bool follows_start =
+	    p->last == BK_LAST_TITLE || p->last == BK_LAST_FRAME;
+	bool needs_no_frame = shape == BK_LINE_PANIC ||
+	    (shape == BK_LINE_SURE_HEAD && follows_start) ||
+	    (shape == BK_LINE_END && p->last != BK_LAST_OTHER &&
+		p->last != BK_LAST_TITLE);
+	struct outlook o = {.end = NO_FRAME};
 
-	if (needs_stretch && !is_measured && !measure_stretch(c, line, next))
-		return (BK_LINE_WAITS);
-	is_message = needs_stretch && may_be_message && is_short_run(p) &&
-	    p->end == BK_STRETCH_AT_FRAME;
-	if (!is_message && is_routine(t, word)) {
-		p->since_date = p->since_frame = BK_LINES_FAR;
-		p->follows_routine = true;
-	} else {
-		joins = needs_stretch && (is_short_run(p) || is_near_frame(p));
-		p->follows_routine = false;
+	if (p->leading > 0)
+		return (extend_trace(p, shape));
+	if (is_head(shape) || (p->stray == 0 && (has_head || !is_usual))) {
+		o = find_frame(c, at + line.len + c->spec.delim_len, word,
+		    has_head, has_head && !is_usual);
+		if (o.end == PAUSE && at > 0 && !c->eof &&
+		    !c->log->record.is_flushed)
+			return (BK_LINE_WAITS);
+		p->leading = o.end == FRAME ? o.lines : 0;
+		p->stray = o.end == NO_FRAME && !has_head ? o.lines : 0;
 	}
-	if (is_object && (!joins || precedes_object(c, next)))
-		return (begin_object(p));
-	count_line(p);
-	return (joins ? BK_LINE_JOINS : BK_LINE_STARTS);
+	if (o.series >= SERIES_MIN && p->tail < TAIL_MAX)
+		p->tail = 0;
+	if (o.end == FRAME || needs_no_frame || (p->tail > 0 && !is_usual)) {
+		enum bk_joining joining = extend_trace(p, shape);
+
+		p->has_head &= o.end != NO_FRAME;
+		return (joining);
+	}
+	if (o.end != PAUSE || is_usual || shape == BK_LINE_OBJECT)
+		return (begin_entry(t, shape, word));
+	*p = (struct bk_trace_position){.last = BK_LAST_UNDECIDED,
+	    .has_head = has_head,
+	    .follows_object = p->follows_object};
+	return (BK_LINE_STARTS);
 }
 
 enum bk_joining
 bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
 {
-	struct bk_trace_position *p = &c->log->traces.at;
+	struct bk_traces *t = &c->log->traces;
+	struct bk_trace_position *p = &t->at;
 	enum bk_line_shape shape = bk_line_shape(line);
+	enum bk_joining joining = BK_LINE_JOINS;
 
-	if (shape == BK_LINE_OBJECT && has_json_lines(c))
-		return (begin_object(p));
-	if (shape == BK_LINE_OBJECT || shape == BK_LINE_TEXT)
-		return (judge_text(c, line, at + line.len + c->spec.delim_len,
-		    shape == BK_LINE_OBJECT, at == 0));
-	count_line(p);
-	if (shape == BK_LINE_FRAME) {
-		p->since_frame = p->left = 0;
-		p->follows_routine = false;
+	if (shape == BK_LINE_EXCEPTION)
+		shape = p->tail > 0 ? BK_LINE_HEAD : BK_LINE_SURE_HEAD;
+	/* Python's exception ends a trace instead of beginning one. */
+	if (shape == BK_LINE_HEAD && p->tail == TAIL_MAX)
+		shape = BK_LINE_TEXT;
+	if (is_frame(shape)) {
+		p->last = BK_LAST_FRAME;
+		p->leading = p->stray = 0;
+		p->has_head = false;
+		if (shape == BK_LINE_PYTHON_FRAME)
+			p->tail = TAIL_MAX;
+	} else if (shape == BK_LINE_OBJECT && has_json_lines(c)) {
+		joining = begin_entry(t, shape, 0);
+	} else if (shape != BK_LINE_EMPTY &&
+	    (joining = judge_text(c, line, at, shape)) == BK_LINE_WAITS) {
+		return (joining);
 	}
-	return (BK_LINE_JOINS);
+	count_down(&p->leading);
+	count_down(&p->stray);
+	return (joining);
 }
 
 void

@@ -6,6 +6,7 @@
 
 #include "format/format.h"
 #include "format/split/splitter_impl.h"
+#include "format/time/time_zones.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -79,8 +80,6 @@ bk_splitter_new(const struct bk_framing_spec *spec)
 		c->log->next_record = bk_splitter_next_trace;
 	else if (spec->multiline)
 		c->log->next_record = bk_splitter_next_record;
-	c->log->traces.at.since_date = BK_LINES_FAR;
-	c->log->traces.at.since_frame = BK_LINES_FAR;
 	bk_splitter_use_dater(c, &c->log->own_dater);
 	return (c);
 }
@@ -318,6 +317,8 @@ next_log_entry(struct bk_splitter *c, struct bk_split_entry *cut)
 	} while (!begun && is_skipped(c, cut->payload.len));
 	cut->time = c->spec.line_time ? bk_splitter_date(c, line_ms) :
 					(struct bk_entry_time){0};
+	if (bk_local_zone_is_missing() && !bk_splitter_tolerates_zone(c))
+		return (BK_EINVAL);
 	return (BK_OK);
 }
 

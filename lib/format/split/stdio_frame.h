@@ -48,6 +48,8 @@ struct bk_framing_spec {
 	bool implies_times;
 	/* The same for multiline. The lines of a file are joined only once it has shown a time. */
 	bool implies_records;
+	/* Fail if a time depends on a TZ that is not known. */
+	bool needs_known_zone;
 	bool suggests_container; /* The user could give --container. */
 	const char *input_name;  /* The name for warnings, or NULL. */
 	const char *time_format; /* NULL selects the built-in formats. */
@@ -126,6 +128,7 @@ void bk_splitter_eof(struct bk_splitter *c);
  * - BK_ENOENTRY: more input is needed, or all input has been returned.
  * - BK_ETOOBIG: the entry exceeds the size limit.
  * - BK_EPROTO: the input ends in the middle of a frame.
+ * - BK_EINVAL: spec.needs_known_zone is not met. This has been reported.
  *
  * After an error, cut->number identifies the entry and no more are returned.
  */

@@ -1,21 +1,26 @@
 /* time_keys.c - scans JSON and logfmt lines for the usual keys of a time. */
 #include "format/time/time_keys.h"
 
+#include "base/text/prefix.h"
+#include "format/json_scan.h"
+
 #include <string.h>
 #include <strings.h>
 
 #define KEY(name) \
 	{ \
-		name, sizeof(name) - 1 \
+		name, sizeof(name) - 1, false \
 	}
 
 static const struct {
 	const char *name;
 	size_t len;
+	bool needs_object;
 } keys[] = {KEY("__REALTIME_TIMESTAMP"), KEY("@timestamp"), KEY("@t"),
     KEY("time"), KEY("ts"), KEY("timestamp"), KEY("_time"), KEY("asctime"),
-    KEY("timeMillis"), KEY("time_iso8601"), KEY("time_local"), KEY("eventTime"),
-    KEY("datetime"), KEY("t"), KEY("date")};
+    KEY("timeMillis"), {"instant", sizeof("instant") - 1, true},
+    KEY("time_iso8601"), KEY("time_local"), KEY("eventTime"), KEY("datetime"),
+    KEY("t"), KEY("date")};
 
 static int
 find_key(const uint8_t *name, size_t len)
@@ -25,25 +30,6 @@ find_key(const uint8_t *name, size_t len)
 		    strncasecmp(keys[i].name, (const char *)name, len) == 0)
 			return ((int)i + 1);
 	return (0);
-}
-
-/* Return the offset of the quote that closes the one at `at`, or else text.len. */
-static size_t
-string_end(struct bk_bytes text, size_t at)
-{
-	const uint8_t *quote;
-
-	while ((quote = memchr(text.data + at + 1, '"', text.len - at - 1)) !=
-	    NULL) {
-		size_t escapes = 0;
-
-		at = (size_t)(quote - text.data);
-		while (text.data[at - escapes - 1] == '\\')
-			escapes++;
-		if (escapes % 2 == 0)
-			return (at);
-	}
-	return (text.len);
 }
 
 static size_t
@@ -59,19 +45,18 @@ skip_spaces(struct bk_bytes text, size_t at)
 static int
 next_json(struct bk_bytes text, size_t *at)
 {
-	int depth = 0, key;
-
 	/* The text begins with the line's brace or with the previous key's colon. */
-	for (size_t i = 1; i < text.len && depth >= 0; i++) {
-		size_t name = i + 1;
+	struct bk_bytes rest = {text.data + 1, text.len - 1}, name;
+	int depth = 0, key;
+	uint8_t c;
 
-		depth += (text.data[i] == '{') - (text.data[i] == '}');
-		if (text.data[i] != '"')
+	while (depth >= 0 && (c = bk_json_token(&rest, &name)) != 0) {
+		depth += (c == '{') - (c == '}');
+		if (c != '"' || depth != 0)
 			continue;
-		i = string_end(text, i);
-		*at = skip_spaces(text, i + 1);
-		if (depth == 0 && *at < text.len && text.data[*at] == ':' &&
-		    (key = find_key(text.data + name, i - name)) != 0)
+		*at = skip_spaces(text, text.len - rest.len);
+		if (*at < text.len && text.data[*at] == ':' &&
+		    (key = find_key(name.data, name.len)) != 0)
 			return (key);
 	}
 	return (0);
@@ -85,7 +70,9 @@ next_logfmt(struct bk_bytes text, size_t *at)
 
 	for (size_t i = 0; i < text.len; i++) {
 		if (text.data[i] == '"') {
-			i = string_end(text, i);
+			i = (size_t)(bk_json_string_end(text.data + i,
+					 text.data + text.len) -
+			    text.data);
 		} else if (text.data[i] == ' ' || text.data[i] == '\t') {
 			word = i + 1;
 		} else if (text.data[i] == '=' &&
@@ -97,14 +84,27 @@ next_logfmt(struct bk_bytes text, size_t *at)
 	return (0);
 }
 
+/* The key "instant" is a line's time only with the object that Log4j2 writes. */
+static bool
+is_other_instant(int key, struct bk_bytes rest)
+{
+	return (keys[key - 1].needs_object &&
+	    !bk_begins_with(bk_time_key_value(rest), "{"));
+}
+
 int
 bk_time_key_next(struct bk_bytes *rest, bool is_json)
 {
-	size_t at = 0;
-	int key = is_json ? next_json(*rest, &at) : next_logfmt(*rest, &at);
+	int key;
 
-	if (key != 0)
+	do {
+		size_t at = 0;
+
+		key = is_json ? next_json(*rest, &at) : next_logfmt(*rest, &at);
+		if (key == 0)
+			return (0);
 		*rest = (struct bk_bytes){rest->data + at, rest->len - at};
+	} while (is_other_instant(key, *rest));
 	return (key);
 }
 

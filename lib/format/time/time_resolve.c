@@ -15,6 +15,8 @@
 #define MODIFIED_MARGIN (30 * DAY)
 #define LEAP_INTERVAL_MAX 8
 #define ABBREVIATION_MAX 4
+/* Both standard time and daylight saving time last longer than this. */
+#define SEASON (91 * DAY)
 
 static int
 leap_days_before(unsigned year)
@@ -85,28 +87,50 @@ offset_at(const char *zone, int64_t seconds)
 			       (int)local_time(seconds).tm_gmtoff);
 }
 
+/* Return whether the local zone uses an abbreviation in any season around a time. */
+static bool
+is_local_abbreviation(const char *zone, int64_t local)
+{
+	for (int i = -2; i <= 2; i++)
+		if (strcmp(local_time(local + i * SEASON).tm_zone, zone) == 0)
+			return (true);
+	return (false);
+}
+
 /* A local abbreviation determines the offset, even in a repeated hour. */
 static void
 look_up_offsets(const struct bk_written_time *t, int64_t local,
     struct bk_time_context *c)
 {
-	bool is_before, is_after;
+	bool is_before, is_after, is_own;
+	int offset;
 
 	memcpy(c->zone, t->zone, sizeof(c->zone));
 	c->local_hour = local / HOUR + 1;
 	c->repeated.late_ms = 0;
 	c->offsets[0] = offset_at(t->zone, local - DAY);
 	c->offsets[1] = offset_at(t->zone, local + DAY);
-	if (*t->zone == '\0' || find_file(t->zone) != NULL)
+	c->is_local = find_file(t->zone) == NULL;
+	c->is_foreign = false;
+	if (*t->zone == '\0' || !c->is_local)
 		return;
 	is_before = strcmp(local_time(local - DAY).tm_zone, t->zone) == 0;
 	is_after = strcmp(local_time(local + DAY).tm_zone, t->zone) == 0;
-	if (is_before && !is_after)
+	/* The local zone's own abbreviations win over the common ones. */
+	is_own =
+	    (is_before || is_after || is_local_abbreviation(t->zone, local)) &&
+	    bk_local_zone_is_known();
+	if (!is_own && bk_zone_abbreviation_offset(t->zone, &offset)) {
+		c->offsets[0] = c->offsets[1] = offset;
+		c->is_local = false;
+		c->is_foreign = true;
+	} else if (is_before && !is_after) {
 		c->offsets[1] = c->offsets[0];
-	else if (is_after && !is_before)
+	} else if (is_after && !is_before) {
 		c->offsets[0] = c->offsets[1];
-	else if (!is_before && !c->is_quiet)
+	} else if (!is_before && !c->is_quiet) {
 		bk_time_warn_zone(t, c);
+	}
 }
 
 /* If the time occurs twice, describe it in *twice. */
@@ -155,6 +179,41 @@ begins_message(const struct bk_suffix_usage *u, enum bk_time_suffix suffix,
 	return (is_message);
 }
 
+/* Like from_local(). A word such as PST may be a host in syslog, or may begin the message if
+ * at least half of the input's times have no zone. The time is then local. Warn in that case,
+ * and if an input has both such abbreviations and times without a zone. */
+static int64_t
+from_written_zone(const struct bk_written_time *t, int64_t local,
+    struct bk_time_context *c, struct bk_repeated_time *twice)
+{
+	int64_t seconds = from_local(t, local, c, twice);
+	bool is_text;
+
+	/* A line may be read twice, and must get the same time again. */
+	if (*t->zone == '\0')
+		c->zone_balance--;
+	else if (local != c->text_zone_time)
+		c->zone_balance++;
+	is_text = c->is_foreign && t->zone_may_be_text &&
+	    (t->zone_may_be_host || c->zone_balance <= 0) &&
+	    !is_present(c, seconds);
+	c->had_no_zone |= *t->zone == '\0';
+	c->had_foreign_zone |= c->is_foreign && !is_text;
+	if (is_text) {
+		struct bk_written_time bare = *t;
+
+		*bare.zone = '\0';
+		c->text_zone_time = local;
+		seconds = from_local(&bare, local, c, twice);
+	}
+	if ((is_text || (c->had_no_zone && c->had_foreign_zone)) &&
+	    !c->is_quiet)
+		bk_time_warn_suffix("a zone abbreviation", is_text, c);
+	if (c->is_local && !c->is_quiet)
+		bk_local_zone_use();
+	return (seconds);
+}
+
 /* Count a time, and return whether it has an unclear suffix. */
 static inline bool
 count_suffix(struct bk_suffix_usage *u, bool exists, enum bk_time_suffix suffix)
@@ -189,7 +248,7 @@ bk_time_resolve(const struct bk_written_time *t, struct bk_time_context *c)
 		"a signed number", seconds - t->offset, c))
 		has_offset = false;
 	seconds = has_offset ? seconds - t->offset :
-			       from_local(t, seconds, c, &twice);
+			       from_written_zone(t, seconds, c, &twice);
 	ms = MAX(0, seconds * 1000 + t->ms);
 	/* The order matters only within a day of a change. */
 	if (c->offsets[0] > c->offsets[1])

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #define UNICODE_MINUS "\xe2\x88\x92"
+#define SEPARATORS "T :_-t\t"
 #define UNIX_DIGITS 10
 #define OFFSET_HOURS_MAX 14
 
@@ -13,7 +14,10 @@
  *
  *   T  the separator of date and time     L  the severity letter of klog
  *   -  a hyphen or a dot                  _  a hyphen or a space
- *   y  an optional year and a space      G  the optional tag of Gin
+ *   y  an optional year and a space       G  the optional tag of Gin
+ *   n  a month of one or two digits       C  a year from 1970 to 2099
+ *   S  like T, or ", " or " - "           z  a year of two digits
+ *   #  the label in MySQL's slow log
  */
 static const struct {
 	const char *name, *pattern;
@@ -29,8 +33,12 @@ static const struct {
     [BK_SYNTAX_YEAR_FIRST] = {"year, month and day", "Y_b_e H:M"},
     [BK_SYNTAX_JAVA] = {"java.util.logging", "b e, Y H:M"},
     [BK_SYNTAX_GIN] = {"Gin", "GY/m/d - H:M"},
+    [BK_SYNTAX_DOTTED] = {"dotted date", "e.n.CSH:M"},
+    [BK_SYNTAX_MYSQL] = {"MySQL slow log", "#Y-m-dTH:M"},
+    [BK_SYNTAX_MARIADB] = {"MariaDB slow log", "#zmd H:M"},
     [BK_SYNTAX_GLOG] = {"glog", "LYmd H:M"},
     [BK_SYNTAX_KLOG] = {"klog", "Lmd H:M"},
+    [BK_SYNTAX_LOG4J] = {"Log4j2 instant", NULL},
     [BK_SYNTAX_UNIX] = {"Unix time", NULL},
     [BK_SYNTAX_CUSTOM] = {"custom", NULL},
 };
@@ -126,6 +134,14 @@ take_element(struct scanner *s, char element, struct bk_written_time *t)
 		return (take_number(s, 4, &t->year) && t->year > 0);
 	case 'y':
 		return (!take_number(s, 4, &t->year) || take(s, ' '));
+	case 'C':
+		return (take_number(s, 4, &t->year) && t->year >= 1970 &&
+		    t->year < 2100);
+	case 'z':
+		return (take_number(s, 2, &t->year) && (t->year += 2000) > 0);
+	case 'n':
+		return (take_number(s, 2, &t->month) ||
+		    take_number(s, 1, &t->month));
 	case 'm':
 		return (take_number(s, 2, &t->month));
 	case 'b':
@@ -145,8 +161,13 @@ take_element(struct scanner *s, char element, struct bk_written_time *t)
 		return (!t->has_short_hour || take_number(s, 1, &t->hour));
 	case 'M':
 		return (take_number(s, 2, &t->minute));
+	case '#':
+		return (take_text(s, "# Time: "));
+	case 'S':
+		return (take_text(s, ", ") || take_text(s, " - ") ||
+		    take_any(s, SEPARATORS));
 	case 'T':
-		return (take_any(s, "T :_-t\t"));
+		return (take_any(s, SEPARATORS));
 	case 'G':
 		(void)take_text(s, "GIN] ");
 		return (true);
@@ -177,6 +198,7 @@ take_head(struct scanner *s, enum bk_time_syntax syntax,
 	for (const char *p = syntaxes[syntax].pattern; *p != '\0'; p++)
 		if (!take_element(s, *p, t))
 			return (false);
+	c->saw_month_first |= syntax == BK_SYNTAX_DOTTED && t->month > 12;
 	if (t->month < 1 || t->month > 12 || t->day < 1 || t->day > 31 ||
 	    t->hour > 23 || t->minute > 59)
 		return (false);
@@ -372,6 +394,9 @@ take_zone(struct scanner *s, bool is_expected, struct bk_written_time *t)
 		if (!take_zone_name(&z, place, t))
 			return;
 		*s = z;
+		/* PostgreSQL prints a bracket after its zone. */
+		t->zone_may_be_text = place == DETACHED &&
+		    !(peek(&z, 0) == ' ' && peek(&z, 1) == '[');
 		/* An offset may follow the name, as in PST -0800. */
 		if (!is_expected && take(&z, ' ') &&
 		    bk_time_is_digit(peek(&z, 4)))
@@ -493,6 +518,61 @@ take_unix(struct scanner *s, struct bk_written_time *t)
 	    digits % 3 == 0 && digits <= 9 && !bk_time_is_letter(peek(s, 0)));
 }
 
+/* Take `text`, which may have spaces around it. */
+static bool
+take_token(struct scanner *s, const char *text)
+{
+	bool is_taken;
+
+	(void)take(s, ' ');
+	is_taken = take_text(s, text);
+	(void)take(s, ' ');
+	return (is_taken);
+}
+
+/* Take {"epochSecond":1615295107,"nanoOfSecond":5000000}. */
+static bool
+take_instant(struct scanner *s, struct bk_written_time *t)
+{
+	int nanos = 0, digit;
+
+	if (!take(s, '{') || !take_token(s, "\"epochSecond\"") ||
+	    !take_token(s, ":") || !take_unix(s, t))
+		return (false);
+	if (take_token(s, ",") && take_token(s, "\"nanoOfSecond\"") &&
+	    take_token(s, ":"))
+		for (int i = 0; i < 9 && take_number(s, 1, &digit); i++)
+			nanos = 10 * nanos + digit;
+	t->ms = nanos / 1000000;
+	return (true);
+}
+
+#define BIT(name) (1U << BK_SYNTAX_##name)
+
+unsigned
+bk_time_possible_syntaxes(struct bk_bytes text)
+{
+	struct scanner s = {text.data, text.data + text.len};
+	int digits = 0;
+
+	while (digits <= 4 && bk_time_is_digit(peek(&s, digits)))
+		digits++;
+	if (digits > 4)
+		return (BIT(ISO_BASIC) | BIT(UNIX));
+	if (digits == 4)
+		return (BIT(ISO) | BIT(SLASHES) | BIT(YEAR_FIRST) | BIT(GIN));
+	if (digits > 0)
+		return (peek(&s, digits) == '.' ? BIT(DOTTED) :
+						  BIT(ACCESS) | BIT(DAY_FIRST));
+	if (peek(&s, 0) == '#')
+		return (BIT(MYSQL) | BIT(MARIADB));
+	if (peek(&s, 0) == '{')
+		return (BIT(LOG4J));
+	if (bk_time_is_digit(peek(&s, 1)))
+		return (BIT(GLOG) | BIT(KLOG));
+	return (BIT(SYSLOG) | BIT(CTIME) | BIT(JAVA) | BIT(GIN));
+}
+
 bool
 bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
     struct bk_time_context *c, struct bk_written_time *t)
@@ -505,6 +585,8 @@ bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
 	s = (struct scanner){text.data, text.data + text.len};
 	if (syntax == BK_SYNTAX_UNIX)
 		return (take_unix(&s, t));
+	if (syntax == BK_SYNTAX_LOG4J)
+		return (take_instant(&s, t));
 	if (!take_head(&s, syntax, c, t))
 		return (false);
 	if ((syntax == BK_SYNTAX_ISO_BASIC || take(&s, ':')) &&
@@ -512,8 +594,10 @@ bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
 		if (bk_time_is_digit(peek(&s, 1)) &&
 		    (take_any(&s, ".,") || take_colon_of_fraction(&s)))
 			(void)take_milliseconds(&s, &t->ms);
-	} else if (syntax != BK_SYNTAX_ISO) {
+	} else if (syntax != BK_SYNTAX_ISO && syntax != BK_SYNTAX_DOTTED) {
 		return (false);
+	} else {
+		t->lacks_seconds = true;
 	}
 	if ((t->second = second) > 60 || bk_time_is_digit(peek(&s, 0)))
 		return (false);
@@ -527,6 +611,9 @@ bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
 	if (syntax == BK_SYNTAX_CTIME || syntax == BK_SYNTAX_JAVA)
 		t->pm_suffix = BK_SUFFIX_CLEAR;
 	take_zone(&s, syntax == BK_SYNTAX_CTIME, t);
+	t->zone_may_be_host = t->zone_may_be_text &&
+	    syntax == BK_SYNTAX_SYSLOG && bk_time_is_letter(peek(&s, 1)) &&
+	    precedes_tag(s);
 	if (syntax == BK_SYNTAX_SYSLOG && t->year == 0 && peek(&s, 1) == '2' &&
 	    (peek(&s, 5) <= ' ' || (peek(&s, 5) == ':' && peek(&s, 6) == ' ') ||
 		peek(&s, 5) == ']'))

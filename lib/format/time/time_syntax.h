@@ -23,8 +23,12 @@ enum bk_time_syntax {
 	BK_SYNTAX_YEAR_FIRST,
 	BK_SYNTAX_JAVA,
 	BK_SYNTAX_GIN,
+	BK_SYNTAX_DOTTED,
+	BK_SYNTAX_MYSQL,
+	BK_SYNTAX_MARIADB,
 	BK_SYNTAX_GLOG,
 	BK_SYNTAX_KLOG,
+	BK_SYNTAX_LOG4J,
 	BK_SYNTAX_UNIX,
 	BK_SYNTAX_CUSTOM, /* A format for strptime(). */
 };
@@ -52,6 +56,9 @@ struct bk_written_time {
 	int pm_shift; /* The hours that AM or PM has added to `hour`. */
 	enum bk_time_suffix pm_suffix, offset_suffix;
 	bool has_offset, has_pm, has_short_hour;
+	bool lacks_seconds;
+	bool zone_may_be_text; /* The zone may be the start of the message. */
+	bool zone_may_be_host; /* A tag of syslog follows the zone. */
 	/* Otherwise its name or abbreviation, or "". */
 	char zone[BK_ZONE_SIZE];
 };
@@ -67,7 +74,18 @@ struct bk_time_context {
 	char zone[BK_ZONE_SIZE]; /* The written zone to which they belong. */
 	/* True if the times are not stored, so zones do not matter. */
 	bool is_quiet;
+	bool is_local; /* True if the offsets are those of the local zone. */
+	/* True if the offsets come from bk_zone_abbreviation_offset(). */
+	bool is_foreign;
 	struct bk_suffix_usage pm_usage, offset_usage;
+	/* The times that named their zone, less those that did not. */
+	int64_t zone_balance;
+	/* The last written time, in seconds, whose abbreviation was read as text. */
+	int64_t text_zone_time;
+	/* Whether any time had no zone, and whether any got a foreign abbreviation's offset. */
+	bool had_no_zone, had_foreign_zone;
+	/* The parser sets this when it refuses a date such as 03.13.2025. */
+	bool saw_month_first;
 	/* The last two different times, because one of them may be wild. */
 	int64_t previous_ms, earlier_ms;
 	struct bk_repeated_hour repeated;
@@ -76,6 +94,8 @@ struct bk_time_context {
 	const char *input_name; /* The name for warnings, or NULL. */
 };
 
+/* Return the built-in syntaxes that the first bytes of `text` allow, as bits 1 << syntax. */
+unsigned bk_time_possible_syntaxes(struct bk_bytes text);
 /* Parse the time at the start of `text`. `syntax` is not BK_SYNTAX_CUSTOM. */
 bool bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
     struct bk_time_context *c, struct bk_written_time *t);

@@ -13,12 +13,26 @@ const struct bk_tz_file *bk_tz_file_find(const char *name);
 /* Return the zone's offset at a Unix time, in seconds east of UTC. */
 int bk_tz_file_offset(const struct bk_tz_file *z, int64_t seconds);
 
+/* Write the path of the file for a zone's name to `path`, which has PATH_MAX bytes. */
+void bk_tz_file_path(const char *name, char *path);
+
+/* Get the offset of a common abbreviation that has only one usual meaning. */
+bool bk_zone_abbreviation_offset(const char *name, int *offset);
+/* Return false if the C library uses UTC only because it does not understand TZ. */
+bool bk_local_zone_is_known(void);
+/* Note that a line's time depends on the local zone. */
+void bk_local_zone_use(void);
+/* Return whether a time has depended on a local zone that is not known. */
+bool bk_local_zone_is_missing(void);
+
 /* Warn once that the zone of `t` is not used. */
 void bk_time_warn_zone(const struct bk_written_time *t,
     const struct bk_time_context *c);
 /* Warn once that t->possible_year is not used. */
 void bk_time_warn_year(const struct bk_written_time *t,
     const struct bk_time_context *c);
+/* Warn once that a dotted date seems to begin with its month. */
+void bk_time_warn_month(const struct bk_time_context *c);
 /* Warn once that `what` may belong to the time or to the message. */
 void bk_time_warn_suffix(const char *what, bool is_message,
     const struct bk_time_context *c);

@@ -60,18 +60,25 @@ canonical_name(const char *name)
 	return (name);
 }
 
+void
+bk_tz_file_path(const char *name, char *path)
+{
+	const char *dir = getenv("TZDIR");
+
+	if (dir == NULL || *dir == '\0')
+		dir = "/usr/share/zoneinfo";
+	(void)snprintf(path, PATH_MAX, "%s/%s", *name == '/' ? "" : dir, name);
+}
+
 static void
 load(struct bk_tz_file *z, const char *name)
 {
-	const char *dir = getenv("TZDIR");
 	uint64_t len = 0, at, end;
 	char path[PATH_MAX];
 	FILE *file;
 
 	memset(z, 0, sizeof(*z));
-	(void)snprintf(path, sizeof(path), "%s/%s",
-	    dir != NULL && *dir != '\0' ? dir : "/usr/share/zoneinfo",
-	    canonical_name(name));
+	bk_tz_file_path(canonical_name(name), path);
 	if ((file = fopen(path, "re")) != NULL) {
 		len = fread(z->data, 1, FILE_MAX - 1, file);
 		(void)fclose(file);

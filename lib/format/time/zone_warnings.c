@@ -1,4 +1,4 @@
-/* zone_warnings.c - warns about times that may be from another zone or year. */
+/* zone_warnings.c - warns about times that may be from another zone, year or month. */
 #include "format/time/time_zones.h"
 
 #include "base/log/log.h"
@@ -36,6 +36,18 @@ bk_time_warn_year(const struct bk_written_time *t,
 }
 
 void
+bk_time_warn_month(const struct bk_time_context *c)
+{
+	static bool has_warned;
+
+	if (!has_warned)
+		bk_log(BK_LOG_WARNING,
+		    "%s: dotted dates are read day first, but one has a month above 12; if the month comes first, give a format such as --line-time='%%m.%%d.%%Y %%T'",
+		    input_name(c));
+	has_warned = true;
+}
+
+void
 bk_time_warn_zone(const struct bk_written_time *t,
     const struct bk_time_context *c)
 {
@@ -59,7 +71,7 @@ bk_time_warn_suffix(const char *what, bool is_message,
 
 	if (!has_warned[is_message])
 		bk_log(BK_LOG_WARNING,
-		    "%s: %s after a time is ambiguous, and is read as part of the %s; give --line-time a format with %%p or %%z, or one that ends in a space",
+		    "%s: %s after a time is ambiguous, and is read as part of the %s; give --line-time a format with %%p, %%z or %%Z, or one that ends in a space",
 		    input_name(c), what, is_message ? "message" : "time");
 	has_warned[is_message] = true;
 }

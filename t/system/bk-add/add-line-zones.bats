@@ -16,7 +16,7 @@ setup() {
 
 @test "a zone that is not used causes one warning that names TZ" {
 	local zone format
-	for zone in CET MSK Europe/Atlantis; do
+	for zone in AST CST IST SST Europe/Atlantis; do
 		printf "2020-01-0%d 10:00:00 $zone x\n" 1 2 3 >in
 		for format in '' '=%F %T' '=%F %T %Z'; do
 			run -0 bk-add "--line-time$format" log in
@@ -32,6 +32,101 @@ setup() {
 	printf '2020-01-01 10:00:00 %s x\n' CET Europe/Paris GET POST ALERT TEST HTTP/1.1 WEST-1 '+3' >in
 	TZ=Europe/Berlin prints_nothing bk-add --line-time log in
 	[ "$(bk-read -o '%T{%T}\n' log | uniq)" = 09:00:00 ]
+}
+
+@test "a common abbreviation has its usual offset, unless the local zone uses it" {
+	local line
+	TZ=Asia/Manila stores_at 06:00:00 '' '06:00:00 PST x'
+	[ "$(bk-read -o '%T{%T}\n' log)" = 22:00:00 ]
+	TZ=Asia/Kolkata stores_at 19:30:00 '' '19:30:00 IST x'
+	[ -z "$output" ]
+	for line in '06:00:00 PST' '23:00:00 JST' '16:00:00 CEST'; do
+		stores_at 14:00:00 '' "$line x"
+		[ -z "$output" ]
+	done
+}
+
+@test "an abbreviation among times without a zone causes a warning, in any order" {
+	local file
+	printf '2020-01-01 10:00:00 %s\n' 'PST import started' reading >first
+	printf '2020-01-01 10:00:00 %s\n' reading 'PST: import done' >last
+	printf '2020-01-01 10:00:00 %s\n' reading 'PST [7] done' >bracket
+	echo 'Jan  1 10:00:00 MST sshd[7]: x' >host
+	for file in first last bracket host; do
+		run -0 bk-ship "$file" "$file"
+		[[ $output = *'a zone abbreviation after a time is ambiguous'* && $output != *$'\n'* ]]
+	done
+	[ "$(bk-read -o '%T{%H} ' last)" = '10 10 ' ]
+	prints_nothing bk-ship --line-time='%F %T ' local first
+	[ "$(bk-read -o '%T{%H} ' local)" = '10 10 ' ]
+	head -n 1 first >only
+	prints_nothing bk-ship --line-time='%F %T %Z' zoned only
+	[ "$(bk-read -o '%T{%F %H}' zoned)" = '2020-01-01 18' ]
+}
+
+@test "a dotted date with a month above 12 causes one warning, unless a message quotes it" {
+	printf '03.%s.2020 10:00:00 x\n' 04 12 13 14 >start
+	sed 's/^/INFO /' start >field
+	for file in start field; do
+		run -0 bk-ship "$file" "$file"
+		[[ $output = *'month above 12'*'%m.%d.%Y'* && $output != *$'\n'* ]]
+	done
+	tail -n 2 start >late
+	run -0 bk-ship late late
+	[[ $output = *'the format of the times in the lines is unknown'* ]]
+	prints_nothing bk-ship --line-time='%m.%d.%Y %T' format start
+	printf '%s\n' '2020-01-01 10:00:00 due:' '03.13.2020 10:00:00 x' >quoted
+	prints_nothing bk-ship quoted quoted
+}
+
+@test "bk-ship refuses no valid TZ, and no invalid one that its lines do not need" {
+	local zone
+	echo '2020-01-01 10:00:00 x' >local.log
+	cp /usr/share/zoneinfo/Asia/Tokyo my-zone
+	for zone in '' : UTC utc GMT Etc/UTC UTC0 UTC+3 EST5EDT IST-5:30 '<+0330>-3:30' \
+	    CET-1CEST,M3.5.0,M10.5.0/3 :/etc/localtime "$PWD/my-zone" ":$PWD/my-zone"; do
+		TZ=$zone TZDIR=$PWD/none prints_nothing bk-ship log local.log
+		TZ=$zone TZDIR=$PWD/none bk-ship -n other local.log
+	done
+	for zone in Europe/Berlin :Europe/Berlin Etc/GMT+5; do
+		TZ=$zone bk-ship -n other local.log
+	done
+	printf '2020-01-01 10:00:00%s x\n' Z +01:00 ' JST' ' Asia/Tokyo' >zoned.log
+	echo '2020-01-01T10:00:00Z stdout F 2020-01-01 10:00:00 x' >wrapped.log
+	seq 3 >undated.log
+	export TZ=Europe/Berln
+	prints_nothing bk-ship '%f' zoned.log undated.log
+	prints_nothing bk-ship --container wrapped wrapped.log
+	prints_nothing bk-ship --plain plain local.log
+}
+
+@test "bk-ship exits 78 before it stores a line that needs an unknown TZ, and bk-add warns" {
+	local zone options
+	printf '%s\n' header '2020-01-01 10:00:0'{1,2}' x' >app.log
+	echo '2020-01-01T10:00:00Z x' >zoned.log
+	for zone in Europe/Berln Europe JST +02:00 "$PWD/app.log"; do
+		TZ=$zone run -78 bk-ship app.log app.log
+		[[ $output = *"TZ='$zone' is not a known time zone"* ]]
+	done
+	for options in -n -F --line-time='%F %T'; do
+		TZ=Europe/Berln run -78 timeout 120 bk-ship "$options" '%f' '*.log'
+	done
+	prints_nothing bk-read app.log
+	TZ=Europe/Berlin bk-ship '%f' '*.log'
+	[ "$(bk-read -o '%T{%H} ' app.log)" = '09 09 09 ' ]
+	bk-read zoned.log | cmp - zoned.log
+	TZ=Europe/Berln run -0 bk-add --line-time stream app.log
+	[[ $output = *'local times are read as UTC'* && $output != *$'\n'* ]]
+}
+
+# bats test_tags=quick
+@test "a follower stores each line once around its first need for an unknown TZ" {
+	seq -f '2020-01-01T10:00:00Z %g' 50000 >app.log
+	seq -f '2020-01-01T10:00:00 %g' 500 >>app.log
+	TZ=Europe/Berln run -78 timeout 120 bk-ship -F log app.log
+	TZ=Europe/Berlin bk-ship log app.log
+	bk-read log | cmp - app.log
+	[ "$(bk-read -o '%T{%H}\n' log | grep -c 09)" = 500 ]
 }
 
 @test "live lines that are hours behind cause one warning, even among others" {

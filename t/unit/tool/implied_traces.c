@@ -20,7 +20,6 @@ enum fate {
 	STARTS = 'S',
 	JOINS = 'J',
 	LEADS = 'L', /* It joins if the same run has the frame that follows. */
-	EITHER = '?',
 };
 
 static struct bk_framing_spec spec = {.delim = "\n",
@@ -113,10 +112,14 @@ add_trace(enum fate first, size_t runtime)
 		add(JOINS, "\n");
 	start = len;
 	add(first, trace + (*trace == '\n'));
-	for (size_t at = next_line(start);
-	     first == STARTS && strchr(" \t#", text[at]) == NULL;
-	     at = next_line(at))
-		fates[at] = LEADS;
+	for (size_t at = start, led = start; at < len; at = next_line(at)) {
+		if (strchr(" \t#", text[at]) == NULL)
+			continue;
+		for (; led < at; led = next_line(led))
+			if (fates[led] == JOINS)
+				fates[led] = LEADS;
+		led = next_line(at);
+	}
 }
 
 /* Return the offset of the first line of an entry that has the wrong fate, or 0. */
@@ -188,32 +191,48 @@ check_resumed(void)
 }
 
 static void
-test_runs(void)
+test_other_lines(void)
 {
-	tap_case("100 undated lines join a dated line, and 101 do not");
-	add(STARTS, DATED);
-	add_requests(JOINS, 100);
-	add(STARTS, DATED);
-	add_requests(STARTS, 101);
-	add(STARTS, DATED);
-	check_resumed();
+	static const char *const lines[] =
+	    {"INFO:     10.0.0.1:40002 - \"GET /health HTTP/1.1\" 200 OK\n",
+		"\033[0mGET /health \033[32m200\033[0m 0.4 ms - 2\n",
+		"served\n", "Error: connection refused\n", "ERROR: no id\n",
+		"SELECT id\n", "#17 GET /health\n", "{\"a\":1}\n",
+		"shop.cart: emptied\n", "shop.ErrorPage: GET /health\n",
+		"! served\n", "Process 7 has ended:\n", "task: <7> done\n"};
+
+	tap_case("no line joins a dated line merely because it follows it");
+	for (size_t i = 0; i < sizeof(lines) / sizeof(*lines); i++) {
+		for (size_t n = 1; n <= 4; n++) {
+			add(STARTS, DATED);
+			repeat(STARTS, n, lines[i]);
+		}
+		add(STARTS, DATED);
+		check_resumed();
+	}
 
 	tap_case("empty lines do not join the requests around them");
 	add(STARTS, DATED);
 	repeat(STARTS, 200, "served\r\n\r\n");
 	check();
 
-	tap_case(
-	    "lines that differ are joined only within ten lines of a frame");
-	add(STARTS, DATED);
-	add_words(STARTS, 151);
-	add_words(JOINS, 9);
+	tap_case("at most 100 lines of a message lead to a frame");
+	add(STARTS, DATED "a.BadQuery: failed\n");
+	add_words(JOINS, 99);
 	add(JOINS, "  at a\n");
-	add_words(JOINS, 20);
-	add(JOINS, "  at b\n");
-	add_words(JOINS, 10);
-	add_words(STARTS, 150);
-	check_resumed();
+	add_words(STARTS, 3);
+	add(STARTS, DATED);
+	add_words(STARTS, 101);
+	add(STARTS, DATED);
+	check();
+
+	tap_case(
+	    "an error without frames does not take the lines before a trace");
+	add(STARTS, DATED);
+	add(STARTS, "Error: timeout\n");
+	add_requests(STARTS, 2);
+	add(STARTS, "TypeError: no id\n  at a\n");
+	check();
 
 	tap_case("a message may quote a line that is otherwise an entry");
 	add(STARTS, DATED);
@@ -221,11 +240,6 @@ test_runs(void)
 	add(STARTS, DATED "Error: unexpected line\n");
 	add_requests(JOINS, 2);
 	add(JOINS, "  at a\n");
-	check();
-
-	tap_case("numbered requests are not frames of PHP");
-	add(STARTS, DATED);
-	repeat(STARTS, 200, "#17 GET /health\n");
 	check();
 
 	tap_case("an explicit --multiline joins any number of lines");
@@ -244,11 +258,45 @@ test_traces(void)
 		    runtimes[i]);
 		add(STARTS, DATED);
 		add_trace(JOINS, i);
-		add_requests(STARTS, 120);
+		add_requests(STARTS, 1);
+		add(STARTS, DATED);
+		add_requests(STARTS, 1);
 		add_trace(STARTS, i);
 		add_requests(STARTS, 3);
 		check_resumed();
 	}
+
+	tap_case("lines of any form stay apart from the traces around them");
+	for (size_t i = 0; i < RUNTIMES; i++) {
+		add(STARTS, DATED);
+		repeat(STARTS, 2, "served 1\n");
+		add_trace(STARTS, i);
+		repeat(STARTS, 2, "served 2\n");
+		check();
+		add(STARTS, DATED);
+		add_trace(JOINS, i);
+		repeat(STARTS, 7, "served 3\n");
+		check();
+	}
+
+	tap_case("a trace stays with the error that introduces it");
+	add(STARTS, DATED);
+	add(STARTS, "ERROR:    Exception in ASGI application\n");
+	add_trace(JOINS, 1);
+	add(STARTS, "INFO:     Shutting down\n");
+	add(STARTS, DATED "SEVERE: failed\n");
+	add_trace(JOINS, 0);
+	add(STARTS, DATED "java.lang.NullPointerException: null\n");
+	check();
+
+	tap_case("an exception may name a request, and a Go frame an error");
+	add(STARTS,
+	    DATED "Traceback (most recent call last):\n  File \"a\"\n"
+		  "shop.Failed: GET /orders 500\nLINE 1: x\n  ^\nHINT: y\n");
+	add(STARTS,
+	    DATED
+	    "goroutine 1 [running]:\nmain.newError(0x1)\n\ta.go:1\nexit status 2\n");
+	check();
 
 	tap_case("deep traces without indentation stay whole");
 	add(STARTS, DATED "Stack trace:\n");
@@ -259,8 +307,52 @@ test_traces(void)
 
 	tap_case("a panic without a backtrace stays with its dated line");
 	add(STARTS,
-	    DATED "thread 'main' panicked at a.rs:1:12:\nbad\nnote: x\n");
+	    DATED
+	    "thread 'main' panicked at a.rs:1:12:\nbad\nnote: run with `RUST_BACKTRACE=1`\n");
+	add(STARTS, DATED "thread 'main' panicked at a.rs:1:12:\nbad\n");
+	add(STARTS, "served\n");
 	check_resumed();
+}
+
+#define PYTHON_TRACE \
+	"Traceback (most recent call last):\n  File \"a\"\nKeyError: 1\n"
+
+static void
+test_trace_variants(void)
+{
+	static const char *const traces[] = {
+	    "concurrent.futures.process._RemoteTraceback: \n\"\"\"\n" PYTHON_TRACE
+	    "\"\"\"\n\nThe above exception was the direct cause:\n\n" PYTHON_TRACE,
+	    "multiprocessing.pool.RemoteTraceback: \n\"\"\"\n" PYTHON_TRACE,
+	    "future: <Task finished name='Task-2'>\n" PYTHON_TRACE,
+	    "handle: <Handle f()>\n" PYTHON_TRACE,
+	    "protocol: <a.B object>\ntransport: <a.C object>\n" PYTHON_TRACE,
+	    "Process Process-1:\n" PYTHON_TRACE,
+	    "Process SpawnPoolWorker-2:\r\n" PYTHON_TRACE,
+	    "! a.B: c\n! at a.B.c(B.java:1)\n! Causing: x.Y: z\n! at a.B.e(B.java:3)\n"
+	    "! ... 3 common frames omitted\n",
+	    "com.shop.CartException: out of stock\n", "com.shop.CartError\n"};
+
+	for (size_t i = 0; i < sizeof(traces) / sizeof(*traces); i++) {
+		tap_case("variant %zu of a trace joins, but no request does",
+		    i);
+		for (size_t n = 0; n < 5; n++) {
+			add(STARTS, DATED);
+			add(JOINS, traces[i]);
+			repeat(STARTS, n,
+			    "INFO:     10.0.0.1:40002 - \"GET /health HTTP/1.1\" 200 OK\n");
+			add_requests(STARTS, n);
+		}
+		check();
+	}
+
+	tap_case("a qualified exception after Python's frames ends the trace");
+	add(STARTS,
+	    DATED
+	    "Traceback (most recent call last):\n  File \"a\"\nshop.CartError: x\n");
+	add_requests(STARTS, 2);
+	add(JOINS, "  indented\n");
+	check();
 }
 
 static void
@@ -270,7 +362,8 @@ test_json(void)
 	repeat(STARTS, 2, DATED_JSON);
 	add(STARTS, "{\"a\":\"}\\\"\",\"b\":{}}\r\n");
 	add_trace(JOINS, 1);
-	add(STARTS, "{}\n{'python': 1}\n{\"open\":{}\n{\"a\":1} {\"b\":2}\n");
+	add(STARTS,
+	    "{}\nError: bad\n{'python': 1}\n{\"open\":{}\n{\"a\":1} {\"b\":2}\n  at a\n");
 	check_resumed();
 
 	tap_case("JSON lines after a dated banner are entries");
@@ -278,18 +371,16 @@ test_json(void)
 	repeat(STARTS, 3, "{\"a\":1}\n");
 	check_resumed();
 
-	tap_case("a JSON object in the message of a text line stays there");
-	repeat(STARTS, 3, DATED "{\"a\":1}\n");
+	tap_case("a JSON object in the message of an exception stays there");
+	repeat(STARTS, 3, DATED "Error: bad\n{\"a\":1}\n  at a\n");
 	check_resumed();
 }
 
-/* Only the requests among the first 100 lines may join the banner. */
 static void
 make_random_log(void)
 {
 	add(STARTS, DATED);
-	add_requests(EITHER, 100);
-	add_requests(STARTS, 30);
+	add_requests(STARTS, 1 + below(3));
 	for (size_t parts = 1 + below(12); parts > 0; parts--) {
 		size_t kind = below(3);
 
@@ -297,10 +388,8 @@ make_random_log(void)
 			add(STARTS, DATED);
 		if (kind != 1)
 			add_trace(kind == 0 ? STARTS : JOINS, below(RUNTIMES));
-		/* Requests between a dated line and a trace look like a message. */
-		add_requests(kind == 1 ? EITHER : STARTS, kind == 1 ? 100 : 1);
-		add_requests(STARTS, below(2) == 0 ? below(5) : below(300));
-		add_requests(STARTS, kind == 0 ? 0 : 25);
+		add_requests(STARTS,
+		    1 + (below(2) == 0 ? below(5) : below(300)));
 	}
 }
 
@@ -330,8 +419,9 @@ test_random(void)
 int
 main(void)
 {
-	test_runs();
+	test_other_lines();
 	test_traces();
+	test_trace_variants();
 	test_json();
 	test_random();
 	return (tap_done());

@@ -136,6 +136,50 @@ static const struct {
     {0, "[2021-03-09 22:05:07 Asia/Tokyo]", "[%F %T %Z]"},
     {500, "Asia/Tokyo 2021-03-09 22:05:07.5", "%Z %F %T.%f"},
     {0, "9.3.21 2:05:07 pm", "%d.%m.%y %T"},
+    {NONE, "10.3.20.21 14:05:07 up", NULL},
+    {NONE, "10.9.3.2021 14:05:07", NULL},
+    {NONE, "v9.3.2021 14:05:07", NULL},
+    {NONE, "6.1.7601 14:05:07", NULL},
+    {NONE, "9.3.20210 14:05:07", NULL},
+    {NONE, "09.03.2021 released", NULL},
+    {NONE, "09.03.21 14:05:07", NULL},
+    {NONE, "03.19.2021 14:05:07", NULL},
+    {0, "09.03.2021 14:05:07 x", NULL},
+    {250, "[9.3.2021, 14:05:07.250] x", NULL},
+    {-7000, "9.03.2021 - 14:05 x", NULL},
+    {0, "INFO 09.3.2021 13:05:07 UTC", NULL},
+    {NONE, "# Timeout: 2021", NULL},
+    {123, "# Time: 2021-03-09T13:05:07.123456Z", NULL},
+    {0, "# Time: 210309 14:05:07", NULL},
+    {-5 * HOUR, "# Time: 210309  9:05:07", NULL},
+    {NONE, "{\"instant\":{\"nanoOfSecond\":1615295107}}", NULL},
+    {5, "{\"instant\":{\"epochSecond\":1615295107,\"nanoOfSecond\":5000000}}",
+	NULL},
+    {250,
+	"{\"a\":1, \"instant\" : { \"epochSecond\" : 1615295107, \"nanoOfSecond\" : 250999999 }}",
+	NULL},
+    {0, "{\"instant\":\"2020-01-01T00:00:00Z\",\"date\":1615295107}", NULL},
+    {NONE, "instant=1615295107", NULL},
+    {0, "Termin 24.12.2020 18:00 gebucht [2021-03-09 14:05:07]", NULL},
+    {0, "09.03.2021 14:05:07 expires 2022-01-01 00:00:00", NULL},
+    {0, "Mar  9 14:05:07 MST sshd[7]: x", NULL},
+    {0, "Mar  9 06:05:07 MST host sshd[7]: x", NULL},
+    {0, "Mar  9 06:05:07 MST: %SYS-5: x", NULL},
+    {0, "Mar  9 06:05:07 MST 2021: x", NULL},
+    {0, "2021-03-09 22:05:07 JST LOG: x", NULL},
+    {0, "2021-03-09 14:05:07 CEST x", NULL},
+    {24 * HOUR * 23, "2021-04-01 15:05:07 CET x", NULL},
+    {0, "2021-03-09 14:05:07 CST x", NULL},
+    {0, "2021-03-09 14:05:07 WEST region", NULL},
+    {0, "2021-03-09 14:05:07 JSTOR x", NULL},
+    {0, "2021-03-09 22:05:07 JST [12] LOG", NULL},
+    {0, "2021-03-09 05:05:07 PST x", NULL},
+    {0, "Tue Mar  9 23:35:07 ACDT 2021", NULL},
+    {0, "9.3.21 22:05:07 JST", "%d.%m.%y %T %Z"},
+    {0, "1615295107 order 7", NULL},
+    {250, "1615295107.250 expires 2022-01-01 00:00:00", NULL},
+    {0, "1234567890 2021-03-09 14:05:07 x", NULL},
+    {0, "[1234567890] INFO 09.03.2021 14:05:07 x", NULL},
     {NONE, "2021-02-29 10:00:00", NULL},
     {NONE, "2021-13-01 10:00:00", NULL},
     {NONE, "0001-01-01T00:00:00Z", NULL},
@@ -307,6 +351,48 @@ test_leading_times(void)
 	expect(&f, "{\"time\":1615298707}", 0);
 }
 
+static void
+test_doubtful_beginnings(void)
+{
+	struct bk_time_finder f = settled_finder("2021-03-09 14:05:07 x", NULL);
+
+	tap_case("among times without a zone, PST may begin a message");
+	f.context.now_ms += HOUR;
+	expect(&f, "2021-03-09 14:05:07 PST file imported", MARCH_9);
+	expect(&f, "2021-03-09 05:05:07 PST [7] x", MARCH_9);
+	expect(&f, "2021-03-09 14:05:07 PST: import done", MARCH_9);
+	expect(&f, "2021-03-09 14:05:07 EST 5 min left", MARCH_9);
+	expect(&f, "2021-03-09 14:05:07 BST", MARCH_9);
+	f = (struct bk_time_finder){0};
+	expect(&f, "2021-03-09 14:05:07 x", MARCH_9);
+	expect(&f, "2021-03-09 14:05:07 PST file imported", MARCH_9);
+
+	tap_case("a Unix time wins over the dates in some of its messages");
+	f = (struct bk_time_finder){0};
+	for (int i = 0; i < 5; i++) {
+		bk_time_finder_vote(&f,
+		    bk_text_bytes("1615295107 ends 2022-01-01 00:00:00"));
+		if (i == 0)
+			bk_time_finder_vote(&f, bk_text_bytes("1615295107 x"));
+	}
+	bk_time_finder_choose(&f);
+	expect(&f, "1615295107 ends 2022-01-01 00:00:00", MARCH_9);
+
+	tap_case("times are still found after many lines without any");
+	for (int in_field = 0; in_field < 2; in_field++) {
+		const char *line = in_field ? "INFO 2021-03-09 14:05:07" :
+					      "2021-03-09 14:05:07";
+
+		f = (struct bk_time_finder){.is_implied = true};
+		for (int i = 0; i < 3 * BK_TIME_SAMPLE; i++)
+			(void)find(&f, "17/06/09 20:10:40 x", 19);
+		ok(f.is_barren, "the search is brief");
+		for (int i = 0; i < in_field * BK_TIME_SAMPLE / 2; i++)
+			(void)find(&f, line, strlen(line));
+		expect(&f, line, MARCH_9);
+	}
+}
+
 /* The files list changes up to 2037 at most, so the later years test their rules. */
 static void
 test_tz_database(void)
@@ -418,6 +504,27 @@ test_records(void)
 	    "2t1t", "a later field");
 }
 
+#define DINNER "24.12.2020 18:00 Dinner\n"
+#define DOTTED "09.03.2021 14:05:07\n"
+
+static void
+test_dotted_dates(void)
+{
+	tap_case("among other times, a dotted date belongs to a message");
+	for (size_t step = 1; step < 999; step *= 30) {
+		is_str(shape(ISO "\n" DINNER "[" DINNER ISO "\n", step, 999),
+		    "3t1t", "a short list");
+		is_str(shape(ISO "\n" DINNER DINNER DINNER DINNER DINNER ISO
+				 "\n",
+			   step, 999),
+		    "6t1t", "a long list");
+	}
+	tap_case("a log with dotted dates keeps its times");
+	is_str(shape(ISO "\n" DOTTED DOTTED, 999, 99), "1t1t1t", "a banner");
+	is_str(shape(DINNER DINNER ISO "\n" DINNER, 999, 99), "1t1t1t1t",
+	    "no seconds");
+}
+
 int
 main(void)
 {
@@ -431,6 +538,8 @@ main(void)
 	test_quoted_times();
 	test_error_level();
 	test_leading_times();
+	test_doubtful_beginnings();
+	test_dotted_dates();
 	test_tz_database();
 	return (tap_done());
 }

@@ -26,25 +26,25 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 	local i
 	{ dated; requests 98; } >"$file"
 	bk-ship log "$file"
-	has_entries 1
+	has_entries 99
 	for i in 1 2 3; do
 		requests 4 >>"$file"
 		bk-ship log "$file"
-		has_entries $((1 + 4 * i))
+		has_entries $((99 + 4 * i))
 	done
 	start ship bk-ship -F log "$file"
 	for i in 4 5; do
 		requests 4 >>"$file"
 		wait_until 60 is_stored
-		has_entries $((1 + 4 * i))
+		has_entries $((99 + 4 * i))
 	done
 }
 
 @test "a run that begins in a trace keeps the rest together, even after compression" {
 	local trace=$data/traces/go-dump.txt
-	{ dated; echo 'thread panicked'; } >"$file"
+	{ dated; echo "thread 'main' panicked"; } >"$file"
 	bk-ship log "$file"
-	printf '%s\n' 'no id' 'note: run with RUST_BACKTRACE=1' >>"$file"
+	printf '%s\n' 'no id' 'note: run with `RUST_BACKTRACE=1`' >>"$file"
 	bk-ship log "$file"
 	has_entries 2
 	{ cat "$trace" "$trace" "$trace"; head -n 20 "$trace"; } >>"$file"
@@ -58,8 +58,8 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 	has_entries 4
 }
 
-@test "a follower that is stopped stores the lines that wait for the end of their run" {
-	{ dated; dated; requests 5; } >"$file"
+@test "a follower that is stopped stores the lines that wait for a frame" {
+	{ dated; dated; echo 'Error: bad'; requests 5; } >"$file"
 	start ship bk-ship -F log "$file"
 	wait_until 60 ends_with "$(dated)"
 	stop ship
@@ -76,13 +76,14 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 	done
 }
 
-# as_unit NAME [VARIABLE=VALUE...]: runs the command of bk-ship-dir@ once, into the log NAME.
+# as_unit NAME [VARIABLE=VALUE...]: runs the command of bk-ship-dir@, or else of $template, once,
+# into the log NAME.app.log.
 as_unit() {
-	local unit=$top/bk-add/etc/bk-ship-dir@.service command settings
-	command=$(sed -n '/^ExecStart=/,/[^\\]$/p' "$unit" |
+	local unit=$top/bk-add/etc/${template-bk-ship-dir@}.service command settings
+	command=$(sed -n '/^ExecStart=/{:a; p; /\\$/{n; ba}}' "$unit" |
 	    sed 's,^ExecStart=[^ ]*/,,; s/ -F / /')
 	read -ra settings < <(sed -n 's/^Environment=//p' "$unit" | xargs)
-	env "${settings[@]}" FILES="$file" LOG="$1.%f" "${@:2}" sh -fc "$command"
+	env "${settings[@]}" FILE="$file" FILES="$file" LOG="$1.%f" "${@:2}" sh -fc "$command"
 }
 
 @test "bk-ship-dir@ joins only traces, unless its settings ask for records" {
@@ -95,4 +96,24 @@ as_unit() {
 	for log in expression option container; do
 		[ "$(count_entries $log.app.log)" = 1 ]
 	done
+}
+
+@test "neither unit joins the requests of uvicorn to the dated lines between them" {
+	local i template
+	for i in {1..50}; do
+		echo "2020-03-01 10:00:00,000 INFO order $i saved"
+		echo "INFO:     10.0.0.1:$i - \"GET /health HTTP/1.1\" 200 OK"
+		((i % 10)) || cat "$data/traces/python.txt"
+	done >"$file"
+	for template in bk-ship@ bk-ship-dir@; do
+		as_unit "${template%@}"
+		[ "$(count_entries "${template%@}.app.log")" = 105 ]
+		[ "$(bk-read --omit health "${template%@}.app.log" | grep -c saved)" = 50 ]
+	done
+}
+
+@test "each query of MySQL's slow log gets the time that precedes it" {
+	printf '# Time: 2020-03-%sT10:00:00.1Z\n# Query_time: 2.0\nSET timestamp=1;\nSELECT 1;\n' 01 02 >"$file"
+	prints_nothing bk-ship log "$file"
+	[ "$(bk-read --find SELECT -o '%T ' log)" = '1583056800100 1583143200100 ' ]
 }
