@@ -40,6 +40,9 @@ void follow_note_stored_time(struct follow *f, int64_t time_ms);
 /* Block until all generations are located. Return BK_ESYS after an error was
  * logged. */
 enum bk_status follow_settle(struct follow *f);
+/* Return whether a first run has stored nothing yet, and a rotation has meanwhile shown how the
+ * older files are named. Only another follow_seek() then imports them. */
+bool follow_must_start_over(struct follow *f);
 /* Return the number of bytes that a run without -F would store now. */
 int64_t follow_unstored(struct follow *f);
 /* Return what the reader does with the matching file `path`. */

@@ -25,6 +25,55 @@ has_owner(const struct source *s, uint64_t owner, enum relation needed)
 	return (false);
 }
 
+/* Like has_owner(), but the owner need not exist, as between a rotation and the next line.
+ * Its name is that of the file without a stamp or a compressor's suffix. */
+static bool
+is_named_after(const struct source *s, uint64_t owner, enum relation needed)
+{
+	const char *name = path_name(s->path);
+	size_t len = names_plain_length(name);
+	char base[NAME_MAX + 1];
+
+	for (size_t from = 1; from <= len; from++)
+		for (size_t to = from; to <= len; to++) {
+			if (to < len && name[to] != '.')
+				continue;
+			(void)snprintf(base, sizeof(base), "%.*s%.*s",
+			    (int)from, name, (int)(len - to), name + to);
+			if (mark_hash(bk_text_bytes(base), NULL) == owner)
+				return (names_is_compressed(name, base) ||
+				    names_relation(name, base) >= needed);
+		}
+	return (false);
+}
+
+/* Return whether the matching file `c` is the archive of `g`. If little of `g` was read, the
+ * common bytes may be only a header, so the names must be more closely related. */
+static bool
+is_archive(const struct source *s, uint64_t owner, const struct progress *g,
+    struct content *c)
+{
+	return (content_is_compressed(c) &&
+	    c->info.mtime >= g->mtime - COPY_SLACK &&
+	    is_named_after(s, owner,
+		g->offset >= SAMPLE_MAX ? RELATION_POSSIBLE : RELATION_LIKELY));
+}
+
+/* Return whether the matching file `c` is `g` after a rotation. `same` is true if it has the
+ * inode of `g`. */
+static bool
+is_rotated(const struct source *s, uint64_t owner, const struct progress *g,
+    struct content *c, bool same)
+{
+	if (same)
+		return (has_owner(s, owner,
+			    owner != 0 ? RELATION_NONE : RELATION_REMOTE) ||
+		    is_named_after(s, owner, RELATION_LIKELY));
+	return ((has_owner(s, owner, RELATION_LIKELY) ||
+		    is_archive(s, owner, g, c)) &&
+	    !generation_is_uniform(g, c));
+}
+
 static enum alias
 live_alias(struct source *s, const struct position *p, const struct progress *g,
     struct content *c)
@@ -34,11 +83,7 @@ live_alias(struct source *s, const struct position *p, const struct progress *g,
 
 	if ((g->head.len == 0 && !same) || !generation_matches(s, g, c))
 		return (ALIAS_NONE);
-	if (owner != s->horizon.name &&
-	    (same ? has_owner(s, owner,
-			owner != 0 ? RELATION_NONE : RELATION_REMOTE) :
-		    has_owner(s, owner, RELATION_LIKELY) &&
-			!generation_is_uniform(g, c)))
+	if (owner != s->horizon.name && is_rotated(s, owner, g, c, same))
 		return (ALIAS_ROTATED);
 	return (same && g->head.len > 0 ? ALIAS_SAME : ALIAS_NONE);
 }

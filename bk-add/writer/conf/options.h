@@ -28,6 +28,7 @@ struct options {
 	/* Time limit of each wait for the log or the cluster. It is 0 if the
 	 * program does not wait, and BK_FOREVER if there is no limit. */
 	int64_t wait;
+	bool has_wait; /* The user has given --wait. */
 	/* The interval at which a follower sends a steady flow, or 0 to send it at once. */
 	int64_t linger;
 	const char *metrics; /* The address of --metrics, or NULL. */
