@@ -3,9 +3,14 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "bk-read/select/sample.h"
 #include "bk-read/select/start.h"
 
+#include <sys/param.h>
+#include <sysexits.h>
 #include <unistd.h>
+
+#define SAMPLED_LOGS 32
 
 /* See bk_ranges_extent(). */
 static bool
@@ -83,4 +88,23 @@ explain_empty_output(struct sources *all)
 	else if (!all->run.stop && bk_log_shows(BK_LOG_WARNING) &&
 	    isatty(STDERR_FILENO) && !(o->by_time && compare_with_logs(all)))
 		suggest_grep(o);
+}
+
+void
+explain_where(struct sources *all)
+{
+	const struct run *run = &all->run;
+	bool has_searched =
+	    run->status == EX_OK && run->o->count != 0 && run->o->last != 0;
+	size_t n = MIN(run->n, SAMPLED_LOGS);
+	struct sample *sample;
+
+	(void)output_flush(all->printer.out);
+	where_report(run->o->where);
+	if (!has_searched || run->nread > 0 || !bk_log_shows(BK_LOG_WARNING) ||
+	    (sample = sample_new(run->o)) == NULL)
+		return;
+	for (size_t i = 0; i < n; i++)
+		sample_add(sample, &all->items[i * run->n / n]->select);
+	sample_finish(sample);
 }

@@ -6,5 +6,7 @@
 
 /* Call this after a successful run that has printed nothing. */
 void explain_empty_output(struct sources *all);
+/* Warns about values that are not numbers and, if nothing matched, about unknown keys. */
+void explain_where(struct sources *all);
 
 #endif

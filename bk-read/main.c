@@ -98,9 +98,13 @@ static void
 read_next_sources(struct sources *all)
 {
 	size_t first = all->started;
+	bool is_last;
 
 	sources_read_next(all);
-	all->complete = all->run.stop || all->started == all->run.n;
+	is_last = all->run.stop || all->started == all->run.n;
+	if (is_last && all->printer.tally != NULL)
+		print_tally(&all->printer);
+	all->complete = is_last;
 	if (all->printer.checkpoint != NULL && first < all->run.n)
 		run_record_status(&all->run,
 		    checkpoint_finish(all->printer.checkpoint,
@@ -141,6 +145,8 @@ read_sources(struct sources *all)
 	    (all->run.n > 0 || o->discovers))
 		read_next_sources(all);
 	sources_cancel_ahead(all);
+	if (!all->complete && all->printer.tally != NULL)
+		print_tally(&all->printer);
 	if (all->printer.checkpoint != NULL)
 		run_record_status(&all->run,
 		    checkpoint_flush(all->printer.checkpoint));
@@ -148,6 +154,8 @@ read_sources(struct sources *all)
 		all->run.status = EXIT_GAP;
 	if (all->run.status == EX_NOINPUT || all->started < all->run.n)
 		bk_opt_suggest_quotes();
+	if (o->where != NULL)
+		explain_where(all);
 	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
 	    !o->follow)
 		explain_empty_output(all);
@@ -221,7 +229,7 @@ prepare(struct sources *all)
 		 o->matcher)) == NULL)
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	/* A search can be silent for long, so its progress appears between the matches. */
-	all->printer.shares_terminal = o->matcher != NULL &&
+	all->printer.shares_terminal = (o->matcher != NULL || o->tally) &&
 	    fstat(STDOUT_FILENO, &out) == 0 && S_ISCHR(out.st_mode);
 	if ((code = sources_list(all)) != EX_OK)
 		return (code);
@@ -274,6 +282,7 @@ int
 main(int argc, char **argv)
 {
 	static struct options o;
+	struct tally tally = {0};
 	struct bk_runtime_config config;
 	struct sources all = {.run.o = &o};
 	enum bk_status status;
@@ -281,6 +290,10 @@ main(int argc, char **argv)
 
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
+	if (o.tally) {
+		tally_init(&tally, &all.run);
+		all.printer.tally = &tally;
+	}
 	config = (struct bk_runtime_config){
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
@@ -306,9 +319,12 @@ main(int argc, char **argv)
 				      EX_OK;
 	if (code == EX_OK && (code = prepare(&all)) == EX_OK)
 		code = read_sources(&all);
+	tally_fini(&tally);
 	merge_free(all.merge);
 	bk_sieve_free(all.run.sieve);
 	matcher_free(o.matcher);
+	if (o.where != NULL)
+		where_ops.free(o.where);
 	bk_timer_free(all.printer.round);
 	if (code == EX_NOINPUT && bk_private_logs_are_hidden())
 		bk_private_logs_report(all.run.s);

@@ -1,8 +1,10 @@
 /* options.c - parses and validates the command line of bk-read. */
 #include "bk-read/conf/options.h"
 
+#include "base/array.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "bk-read/conf/find_from.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
@@ -20,7 +22,7 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#define TOKENS "sSRlencbT"
+#define TOKENS "sSRlencbT{"
 
 static struct {
 	struct bk_printer_opts print;
@@ -28,9 +30,10 @@ static struct {
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
 	bool ignore_case, any, journal;
-	struct bk_opt_list match, exclude, find, grep, omit;
-	int64_t count, context;
-} given = {.count = -1, .context = -1};
+	struct bk_opt_list match, exclude, find, find_from, grep, omit, where;
+	bool tally;
+	int64_t count, context, length, every;
+} given = {.count = -1, .context = -1, .length = -1, .every = -1};
 
 static struct bk_opt table[] = {
     {'f', "follow", BK_OPT_FLAG, .value = &given.follow,
@@ -39,22 +42,28 @@ static struct bk_opt table[] = {
 	.help = "like -f, but also wait for later writers"},
     {'n', "number", BK_OPT_TEXT, .value = &given.number, .arg = "[+]N",
 	.help = "print the last N entries; +N skips the first N"},
-    {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
+    {'c', "count", BK_OPT_INT, BK_OPT_BRIEF, &given.count, .arg = "N",
 	.help = "stop after N entries", .min = 0, .max = INT64_MAX},
     {0, "range", BK_OPT_TEXT, BK_OPT_BRIEF, &given.range, .arg = "FROM:TO",
 	.help = "print entries FROM to TO, counted from 0"},
-    {0, "from", BK_OPT_TEXT, .value = &given.from, .arg = "LEDGER:ENTRY",
+    {0, "from", BK_OPT_TEXT, BK_OPT_BRIEF, &given.from, .arg = "LEDGER:ENTRY",
 	.help = "start at this position, as printed by -o %l:%e"},
     {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
 	.help = "start at WHEN: 10m, today, 03:00, 2026-12-24"},
     {0, "until", BK_OPT_TEXT, .value = &given.until, .arg = "WHEN",
 	.help = "stop before WHEN, even with -f or -F"},
+    {0, "for", BK_OPT_TIME, BK_OPT_BRIEF, &given.length, .arg = "TIME",
+	.help = "stop TIME after --since"},
     {0, "find", BK_OPT_LIST, .value = &given.find, .arg = "TEXT",
 	.help = "print the entries that have TEXT as whole words"},
+    {0, "find-from", BK_OPT_LIST, BK_OPT_BRIEF, &given.find_from, .arg = "FILE",
+	.help = "print the entries that have any line of FILE"},
     {0, "any", BK_OPT_FLAG, BK_OPT_BRIEF, &given.any,
 	.help = "require only one of the --find texts"},
     {0, "grep", BK_OPT_LIST, .value = &given.grep, .arg = "REGEX",
 	.help = "print the entries that match REGEX (PCRE2)"},
+    {0, "where", BK_OPT_LIST, .value = &given.where, .arg = "TEST",
+	.help = "select by a field: 'status>=500', level=error"},
     {0, "context", BK_OPT_INT, BK_OPT_BRIEF, &given.context, .arg = "N",
 	.help = "also print N entries before and after each match", .min = 0,
 	.max = INT32_MAX},
@@ -68,6 +77,10 @@ static struct bk_opt table[] = {
 	.help = "leave these logs out of --match"},
     {0, "merge", BK_OPT_FLAG, .value = &given.merge,
 	.help = "print the entries of all logs in time order"},
+    {0, "tally", BK_OPT_FLAG, .value = &given.tally,
+	.help = "count entries, in all, by -o or by --every TIME"},
+    {0, "every", BK_OPT_TIME, BK_OPT_BRIEF, &given.every, .arg = "TIME",
+	.help = "with --tally, count in intervals of TIME"},
     {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
 	.help = "print FORMAT for each entry: %l:%e %T{iso} %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
@@ -84,7 +97,7 @@ static struct bk_opt table[] = {
 	.help = "print the payloads without separators"},
     {0, "cursor", BK_OPT_TEXT, .value = &given.cursor, .arg = "FILE",
 	.help = "resume at the position in FILE, and update it"},
-    {0, "wait", BK_OPT_OPTTEXT, .value = &given.wait, .arg = "TIME",
+    {0, "wait", BK_OPT_OPTTEXT, BK_OPT_BRIEF, &given.wait, .arg = "TIME",
 	.help = "wait for the log; with -f or -F, through outages"},
     {0, "verify", BK_OPT_FLAG, BK_OPT_BRIEF, &given.verify,
 	.help = "compare all replicas; exit 1 if they differ"},
@@ -193,6 +206,19 @@ options_parse_source(const char *source, int64_t *ledger_id)
 	return (!t.is_name);
 }
 
+/* Applies --for. */
+static void
+parse_length(struct options *o)
+{
+	if (given.length < 0)
+		return;
+	if (given.since == NULL)
+		bk_usage("--for needs --since, where the period begins");
+	if (given.until != NULL)
+		bk_usage("use only one of --for and --until");
+	o->until = o->since + given.length / BK_MS;
+}
+
 static void
 parse_window(struct options *o)
 {
@@ -209,6 +235,8 @@ parse_window(struct options *o)
 	    bk_parse_until(given.until, given.since, now_ms, &o->until, &why) !=
 		0)
 		bk_opt_invalid("until", given.until, why);
+	parse_length(o);
+	o->began = now_ms;
 	o->since_is_time_of_day =
 	    given.since != NULL && bk_timestamp_is_time_of_day(given.since);
 	if (o->since > o->until)
@@ -225,20 +253,35 @@ may_colour(void)
 
 	return ((refusal == NULL || *refusal == '\0') &&
 	    (term == NULL || strcmp(term, "dumb") != 0) && !p->json &&
-	    !p->framing.framed && !given.raw &&
+	    !p->framing.framed && !given.raw && !given.tally &&
 	    (p->format == NULL || strstr(p->format, "%s{") == NULL) &&
 	    isatty(STDOUT_FILENO));
+}
+
+static bool
+has_framing(void)
+{
+	const struct bk_framing_opts *f = &given.print.framing;
+
+	return (given.raw || f->null || f->delim != NULL || f->framed);
 }
 
 static void
 parse_output(struct options *o)
 {
 	const struct bk_printer_opts *p = &given.print;
-	bool has_other_format = p->json || p->format != NULL || given.raw ||
-	    p->framing.null || p->framing.delim != NULL || p->framing.framed;
+	bool has_other_format = p->json || p->format != NULL || has_framing();
 
 	o->journal = given.journal;
-	if (o->journal && has_other_format)
+	o->tally = given.tally;
+	if (o->tally) {
+		if (has_framing())
+			bk_usage(
+			    "--tally prints rows, so it cannot be used with -0, -d, -r or --raw; use -J");
+		/* -J applies to the rows, and -o to the entries that they count. */
+		o->tally_json = p->json;
+		given.print.json = false;
+	} else if (o->journal && has_other_format)
 		bk_usage(
 		    "--journal sets the output format, so it cannot be used with -0, -d, -r, --raw, -J or -o");
 	if (given.raw)
@@ -258,19 +301,61 @@ check_text(const char *text)
 }
 
 static void
+add_key(struct bk_opt_list *keys, const char *key)
+{
+	if (BK_ARRAY_GROW(keys->values, keys->n) == -1)
+		exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+	keys->values[keys->n++] = key;
+}
+
+/* Returns the keys of --where and -o. The caller frees the array. */
+static struct bk_opt_list
+list_keys(const struct options *o)
+{
+	const struct bk_format *format = o->printer.format;
+	struct bk_opt_list keys = {0};
+	size_t n = 0;
+	const char *const *tested =
+	    o->where != NULL ? where_keys(o->where, &n) : NULL;
+
+	for (size_t i = 0; i < n; i++)
+		add_key(&keys, tested[i]);
+	for (size_t i = 0; format != NULL && bk_format_key(format, i) != NULL;
+	     i++)
+		add_key(&keys, bk_format_key(format, i));
+	return (keys);
+}
+
+static void
 parse_search(struct options *o)
 {
-	if (given.find.n == 0)
+	size_t nfinds = given.find.n + given.find_from.n;
+	struct bk_opt_list keys;
+
+	o->field_options = (struct field_options){given.grep, given.ignore_case,
+	    given.journal};
+	if (nfinds == 0)
 		bk_opt_warn_ignored((const char *[]){"any", NULL},
 		    "without --find");
-	if (given.find.n + given.grep.n + given.omit.n == 0) {
+	if (nfinds + given.grep.n + given.omit.n + given.where.n == 0) {
 		bk_opt_warn_ignored((const char *[]){"ignore-case", NULL},
-		    "without --find or --grep");
+		    "without --find, --grep or --where");
 	} else if (!given.verify) {
 		for (size_t i = 0; i < given.find.n; i++)
 			check_text(given.find.values[i]);
-		o->matcher = matcher_new(given.find, given.grep, given.omit,
-		    given.ignore_case, given.journal, given.any);
+		if (given.where.n > 0 &&
+		    (o->where = where_new(given.where, &o->field_options)) ==
+			NULL)
+			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+		keys = list_keys(o);
+		o->matcher = matcher_new(&(struct matcher_spec){given.find,
+		    given.grep, given.omit,
+		    .list = find_from_read(given.find_from),
+		    .has_list = given.find_from.n > 0, .any = given.any,
+		    .ignore_case = given.ignore_case, .journal = given.journal,
+		    .further = o->where != NULL ? &where_ops : NULL,
+		    .further_state = o->where, .keys = keys});
+		free(keys.values);
 		if (o->matcher == NULL)
 			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
 		o->colours = may_colour();
@@ -398,22 +483,41 @@ parse_several(struct options *o)
 static void
 parse_context(struct options *o)
 {
-	const struct bk_printer_opts *p = &given.print;
-	bool is_for_programs = p->json || given.raw || p->framing.framed ||
-	    p->framing.null || p->framing.delim != NULL;
+	bool is_for_programs = given.print.json || has_framing();
 
 	o->marks_matches = given.context >= 0 && o->matcher != NULL;
 	if (given.context <= 0)
 		return;
 	o->context = given.context;
 	o->separates = !is_for_programs && isatty(STDOUT_FILENO);
-	if (given.find.n + given.grep.n == 0)
-		bk_usage("--context needs --find or --grep");
+	if (given.find.n + given.find_from.n + given.grep.n + given.where.n ==
+	    0)
+		bk_usage("--context needs --find, --grep or --where");
 	if (o->cursor != NULL || o->verify)
 		bk_usage("--context cannot be used with --cursor or --verify");
 	if (o->count >= 0 && o->several && (o->follow || o->merge))
 		bk_usage(
 		    "--context cannot be used with --count when several logs are merged or followed");
+}
+
+static void
+parse_tally(struct options *o)
+{
+	if (!o->tally && given.every >= 0)
+		bk_usage("--every needs --tally");
+	if (!o->tally)
+		return;
+	if (o->follow)
+		bk_usage(
+		    "--tally prints its result at the end, so it cannot be used with -f or -F; to count new entries, run it repeatedly with --cursor");
+	if (o->verify || o->context > 0)
+		bk_usage("--tally cannot be used with --context or --verify");
+	if (given.every < 0)
+		return;
+	if (given.every == 0 || given.every % BK_MS != 0)
+		bk_usage(
+		    "option --every: the time must be a whole number of milliseconds, at least 1ms");
+	o->every = given.every / BK_MS;
 }
 
 void
@@ -450,11 +554,13 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_several(o);
 	parse_position(o);
 	parse_context(o);
+	parse_tally(o);
 	if (o->verify)
 		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
-					"any", "grep", "omit", "bookie",
-					"format", "json", "null", "delimiter",
-					"framed", "raw", "journal", NULL},
+					"find-from", "any", "grep", "omit",
+					"where", "bookie", "format", "json",
+					"null", "delimiter", "framed", "raw",
+					"journal", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

@@ -2,6 +2,7 @@
 #ifndef READ_OPTIONS_H
 #define READ_OPTIONS_H
 
+#include "bk-read/fields/where.h"
 #include "bk-read/match/matcher.h"
 #include "client/walk/log_walk.h"
 #include "format/print/printer.h"
@@ -9,6 +10,9 @@
 struct options {
 	struct bk_printer printer; /* How to format each entry. */
 	bool journal; /* Print journal entries as journalctl does. */
+	/* --tally was given, and -J with it. `printer` then only has the format of -o. */
+	bool tally, tally_json;
+	int64_t every; /* The value of --every in milliseconds, or 0. */
 	bool follow, follow_name, verify, recover, unconfirmed, wait, merge;
 	const char *bookie; /* Read only from this bookie, unless NULL. */
 	const char *cursor; /* Path of the cursor file, or NULL. */
@@ -21,8 +25,11 @@ struct options {
 	/* The values of --since and --until in milliseconds since the epoch;
 	 * INT64_MIN and INT64_MAX by default. */
 	int64_t since, until;
+	int64_t began; /* The time from which relative times count. */
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
 	struct matcher *matcher;   /* NULL unless entries are searched. */
+	struct where *where; /* The matcher's test for --where, or NULL. */
+	struct field_options field_options;
 	int64_t context;    /* Entries to print on each side of a match. */
 	bool separates;     /* A line "--" separates the groups of --context. */
 	bool marks_matches; /* JSON objects show which entries match. */

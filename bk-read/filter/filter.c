@@ -28,17 +28,15 @@ position_after(const struct filter *f, const struct bk_read_entry *e)
 static void
 report_failure(const struct filter *f, const struct bk_read_entry *e)
 {
+	const char *why =
+	    f->o->where != NULL ? where_explain(f->o->where, e->payload) : NULL;
+
 	bk_log(BK_LOG_ERROR,
 	    "%s: entry %lld:%lld was not searched, and may match: %s; simplify the expression",
 	    f->source->name, (long long)f->source->ledger_id,
-	    (long long)e->entry_id, matcher_explain(f->o->matcher, e->payload));
+	    (long long)e->entry_id,
+	    why != NULL ? why : matcher_explain(f->o->matcher, e->payload));
 	run_record_status(f->source->run, EX_DATAERR);
-}
-
-void
-filter_skip_time(struct filter *f, int64_t time_ms)
-{
-	merge_skip(&f->merge, time_ms);
 }
 
 /* Moves the cursor and the merge past entries that the search has not selected. */
@@ -47,13 +45,13 @@ skip_unmatched(struct filter *f, const struct bk_read_entry *e)
 {
 	if (e->match == BK_MATCH_FAILED)
 		report_failure(f, e);
+	/* A follower may never end, and so cannot wait to report the count. */
+	if (e->match == BK_MATCH_NOTED)
+		where_count(f->o->where, e->payload, f->o->follow);
 	/* Until -n +N has skipped all its matches, the next run must start afresh. */
 	if (f->window->skip == 0)
 		filter_advance(f, position_after(f, e), false);
-	if (f->o->context > 0)
-		f->searched_time = e->time_ms;
-	else
-		filter_skip_time(f, e->time_ms);
+	merge_skip(&f->merge, e->time_ms);
 	return (OFFER_DROPPED);
 }
 

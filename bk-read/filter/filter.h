@@ -13,9 +13,8 @@ struct filter {
 	struct window *window;
 	struct cursor at; /* The last position that was passed on. */
 	/* With --context, the matches of the current read and their neighbours, whose ids may
-	 * lie outside the ledger, and the time of the last entry that was searched. */
+	 * lie outside the ledger. */
 	struct bk_runs noted;
-	int64_t searched_time;
 	struct merge_log merge;
 };
 
@@ -27,8 +26,6 @@ enum offer filter_offer_context(struct filter *f,
     const struct bk_read_entry *e);
 /* Makes the next entry begin a group of --context. */
 void filter_begin_group(struct filter *f);
-/* Passes on the time of an entry that does not match. */
-void filter_skip_time(struct filter *f, int64_t time_ms);
 /* Passes on a position for the cursor file, if there is one; see print_advance(). */
 void filter_advance(struct filter *f, struct cursor cursor, bool save);
 /* Moves the cursor past entries that are too old, because the next run ignores --since. */

@@ -82,6 +82,7 @@ bool
 expression_copy(struct expression *copy, const struct expression *e)
 {
 	copy->may_begin = e->may_begin;
+	copy->defines_field = e->defines_field;
 	for (size_t i = 0; i < NFORMS; i++)
 		if (e->forms[i] != NULL &&
 		    (copy->forms[i] = bk_regex_copy(e->forms[i])) == NULL)
@@ -94,6 +95,12 @@ expression_fini(struct expression *e)
 {
 	for (size_t i = 0; i < NFORMS; i++)
 		bk_regex_free(e->forms[i]);
+}
+
+bool
+expression_has_group(const struct expression *e, const char *name)
+{
+	return (bk_regex_has_group(e->forms[FORM_MAIN], name));
 }
 
 /* Stores the forms that apply to the text, and returns their number. */
@@ -133,8 +140,10 @@ expression_test(struct expression *e, struct bk_bytes text,
 		if (found == 1 && e->may_begin != NULL)
 			found =
 			    bk_regex_scan(chosen[i], text, e->may_begin, NULL);
-		if (found == 1)
+		if (found == 1) {
+			e->matched = chosen[i];
 			return (1);
+		}
 		if (found < 0) {
 			*failure = bk_regex_error(chosen[i]);
 			result = -1;

@@ -18,7 +18,9 @@ enum expression_form {
 struct expression {
 	struct bk_regex *forms[NFORMS];
 	bk_regex_start_fn
-	    *may_begin; /* Limits where a match begins, or is NULL. */
+	    *may_begin;           /* Limits where a match begins, or is NULL. */
+	struct bk_regex *matched; /* The form with which a test last matched. */
+	bool defines_field;       /* One of its groups is used as a key. */
 };
 
 /* Returns whether a pattern is valid UTF-8, and not just ASCII. */
@@ -29,6 +31,8 @@ void expression_init(struct expression *e, const char *option,
 /* Fills the zeroed `copy` for another thread. Returns false when out of memory. */
 bool expression_copy(struct expression *copy, const struct expression *e);
 void expression_fini(struct expression *e);
+/* Returns whether the expression has a group with this name. */
+bool expression_has_group(const struct expression *e, const char *name);
 /* Returns 1 for a match, 0 for none, or -1 with the reason for a failure in *failure. */
 int expression_test(struct expression *e, struct bk_bytes text,
     const char **failure);

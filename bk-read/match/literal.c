@@ -4,27 +4,19 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The bit in which the two cases of an ASCII letter differ. */
-#define CASE_BIT 0x20
-
 /* The compiler uses the processor's vector instructions for these types. */
 typedef uint8_t byte_vector __attribute__((vector_size(16)));
 typedef uint64_t word_vector __attribute__((vector_size(16)));
 #define BLOCK (2 * sizeof(byte_vector))
 #define FIRST_WINDOW (8 * BLOCK)
 
-static uint8_t
-lower(uint8_t c)
-{
-	return (c >= 'A' && c <= 'Z' ? c | CASE_BIT : c);
-}
-
 static inline bool
 occurs_at(const uint8_t *p, struct bk_bytes wanted, bool ignore_case)
 {
 	for (size_t i = 0; i < wanted.len; i++)
 		if (p[i] != wanted.data[i] &&
-		    (!ignore_case || lower(p[i]) != lower(wanted.data[i])))
+		    (!ignore_case ||
+			literal_lower(p[i]) != literal_lower(wanted.data[i])))
 			return (false);
 	return (true);
 }
@@ -55,7 +47,7 @@ literal_find(struct bk_bytes text, struct bk_bytes wanted, bool ignore_case)
 {
 	size_t at = 0,
 	       end = text.len >= wanted.len ? text.len - wanted.len + 1 : 0;
-	uint8_t ignored = ignore_case ? CASE_BIT : 0;
+	uint8_t ignored = ignore_case ? LITERAL_CASE_BIT : 0;
 
 	while (at < end) {
 		while (at + BLOCK <= end &&

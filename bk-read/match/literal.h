@@ -4,6 +4,15 @@
 
 #include "base/buf.h"
 
+/* The bit in which the two cases of an ASCII letter differ. */
+#define LITERAL_CASE_BIT 0x20
+
+static inline uint8_t
+literal_lower(uint8_t c)
+{
+	return (c >= 'A' && c <= 'Z' ? c | LITERAL_CASE_BIT : c);
+}
+
 /* Returns the offset of the first occurrence of `wanted`, which must not be empty, or
  * text.len if there is none. Only the case of ASCII letters can be ignored. */
 size_t literal_find(struct bk_bytes text, struct bk_bytes wanted,

@@ -2,8 +2,10 @@
 #include "bk-read/match/matcher.h"
 
 #include "bk-read/journal/short.h"
+#include "bk-read/match/envelope.h"
 #include "bk-read/match/expression.h"
 #include "bk-read/match/literal.h"
+#include "bk-read/match/word_set.h"
 #include "bk-read/match/words.h"
 
 #include <stdlib.h>
@@ -14,25 +16,36 @@
  * too few entries. */
 #define REQUIRED_MIN 2
 #define REQUIRED_MAX 64
+/* Fewer alternatives are found faster one by one. */
+#define SET_MIN 4
 #define NO_MEMORY "out of memory"
 
 struct matcher {
-	struct bk_bytes *texts; /* The texts of --find. */
+	struct bk_bytes *texts; /* The texts of --find-from and --find. */
 	/* The longest part of each text that literal_find() can search for. */
 	struct bk_bytes *parts;
-	/* With --any and several texts, this equals `ntexts`. Otherwise it is 0. */
+	/* With `needs_alternative`, a match has one of the first `nalternatives` texts. */
 	size_t nalternatives;
-	/* Every matching payload contains at least one of `parts`. */
+	bool needs_alternative;
+	/* The first `nset` alternatives. Copies of the matcher borrow the set. */
+	struct word_set *set, *own_set;
+	size_t nset;
+	/* Every matching payload contains the part of at least one alternative. */
 	bool skips_by_parts;
-	/* One for each --find, then for each --grep, and from `first_omit` on for each --omit.
+	/* One for each text, then for each --grep, and from `first_omit` on for each --omit.
 	 * A text has no form if words_find() suffices. */
 	struct expression *expressions;
 	size_t ntexts, first_omit, nexpressions;
 	bool ignore_case, journal;
 	struct short_format short_format;
+	struct envelope envelope;
 	/* The longest text that is known to occur in every matching payload. */
 	uint8_t required[REQUIRED_MAX];
 	size_t required_len;
+	const struct bk_sieve_ops *further;
+	void *further_state;
+	/* In a copy of the matcher, this is further_state, which it must free. */
+	void *own_state;
 	const char *failure; /* The reason for the last BK_MATCH_FAILED. */
 };
 
@@ -46,7 +59,11 @@ matcher_free(struct matcher *m)
 	free(m->expressions);
 	free(m->texts);
 	free(m->parts);
+	word_set_free(m->own_set);
+	if (m->own_state != NULL)
+		m->further->free(m->own_state);
 	short_fini(&m->short_format);
+	envelope_fini(&m->envelope);
 	free(m);
 }
 
@@ -59,7 +76,10 @@ allocate(const struct matcher *model)
 	if (m == NULL)
 		return (NULL);
 	*m = *model;
+	m->own_set = NULL;
+	m->own_state = NULL;
 	m->short_format = (struct short_format){0};
+	m->envelope = (struct envelope){0};
 	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
 	m->parts = calloc(m->ntexts + 1, sizeof(*m->parts));
 	m->expressions = calloc(m->nexpressions + 1, sizeof(*m->expressions));
@@ -102,69 +122,108 @@ longest_ascii_part(const char *text)
 	return (longest);
 }
 
+static bool
+needs_folding(const struct matcher *m, const char *text)
+{
+	return (m->ignore_case && expression_is_unicode(text));
+}
+
 /* Returns false when out of memory. */
 static bool
 set_text(struct matcher *m, size_t i, const char *text)
 {
 	struct bk_bytes *part = &m->parts[i];
-	bool folds = m->ignore_case && expression_is_unicode(text);
+	bool folds = needs_folding(m, text);
 
 	*part = m->texts[i] = bk_text_bytes(text);
 	if (folds)
 		*part = longest_ascii_part(text);
-	if (m->nalternatives == 0)
+	if (i >= m->nalternatives)
 		require(m, part->data, part->len);
-	m->skips_by_parts &= part->len >= REQUIRED_MIN;
+	else
+		m->skips_by_parts &= part->len >= REQUIRED_MIN;
 	return (!folds || words_fold(&m->expressions[i], text));
 }
 
 static void
-set_expression(struct matcher *m, size_t i, const char *pattern)
+set_grep(struct matcher *m, struct expression *e, const char *pattern,
+    struct bk_opt_list keys)
 {
 	uint8_t literal[REQUIRED_MAX] = "";
 
-	expression_init(&m->expressions[i], i < m->first_omit ? "grep" : "omit",
-	    pattern, m->ignore_case);
-	if (i < m->first_omit)
+	expression_init(e, "grep", pattern, m->ignore_case);
+	for (size_t i = 0; i < keys.n; i++)
+		e->defines_field |= expression_has_group(e, keys.values[i]);
+	/* An envelope may escape the literal, or cut it in two. */
+	if (!e->defines_field)
 		require(m, literal,
-		    literal_of_regex(pattern,
-			m->ignore_case && expression_is_unicode(pattern),
+		    literal_of_regex(pattern, needs_folding(m, pattern),
 			literal, sizeof(literal)));
 }
 
-struct matcher *
-matcher_new(struct bk_opt_list find, struct bk_opt_list grep,
-    struct bk_opt_list omit, bool ignore_case, bool journal, bool any)
+/* Sets the alternatives, beginning with those that a word set can hold. Returns false when
+ * out of memory. */
+static bool
+set_alternatives(struct matcher *m, struct bk_opt_list list,
+    struct bk_opt_list find)
 {
-	size_t nalternatives = any && find.n > 1 ? find.n : 0;
-	struct matcher *m = allocate(&(struct matcher){.ntexts = find.n,
-	    .nalternatives = nalternatives,
-	    .skips_by_parts = nalternatives > 0 && !journal,
-	    .first_omit = find.n + grep.n,
-	    .nexpressions = find.n + grep.n + omit.n,
-	    .ignore_case = ignore_case,
-	    .journal = journal,
-	    .failure = NO_MEMORY});
+	size_t nplain = 0, others = m->nalternatives;
 
-	if (m == NULL)
+	for (size_t i = 0; i < m->nalternatives; i++) {
+		const char *text =
+		    i < list.n ? list.values[i] : find.values[i - list.n];
+		bool is_plain = !needs_folding(m, text) &&
+		    strlen(text) <= WORD_SET_TEXT_MAX;
+
+		if (!set_text(m, is_plain ? nplain++ : --others, text))
+			return (false);
+	}
+	if (nplain < SET_MIN)
+		return (true);
+	m->set = m->own_set = word_set_new(m->texts, nplain, m->ignore_case);
+	m->nset = nplain;
+	m->skips_by_parts = false;
+	return (m->set != NULL);
+}
+
+struct matcher *
+matcher_new(const struct matcher_spec *spec)
+{
+	struct bk_opt_list find = spec->find, grep = spec->grep;
+	size_t ntexts = spec->list.n + find.n;
+	size_t nalternatives = spec->any ? ntexts : spec->list.n;
+	struct matcher *m = allocate(&(struct matcher){.ntexts = ntexts,
+	    .nalternatives = nalternatives,
+	    .needs_alternative = spec->has_list || nalternatives > 0,
+	    .skips_by_parts = nalternatives > 0 && !spec->journal,
+	    .first_omit = ntexts + grep.n,
+	    .nexpressions = ntexts + grep.n + spec->omit.n,
+	    .ignore_case = spec->ignore_case,
+	    .journal = spec->journal,
+	    .further = spec->further,
+	    .further_state = spec->further_state,
+	    .failure = NO_MEMORY});
+	bool ok = m != NULL && set_alternatives(m, spec->list, find);
+
+	for (size_t i = nalternatives; ok && i < ntexts; i++)
+		ok = set_text(m, i, find.values[i - spec->list.n]);
+	if (!ok) {
+		matcher_free(m);
 		return (NULL);
-	for (size_t i = 0; i < find.n; i++) {
-		if (!set_text(m, i, find.values[i])) {
-			matcher_free(m);
-			return (NULL);
-		}
 	}
 	for (size_t i = 0; i < grep.n; i++)
-		set_expression(m, find.n + i, grep.values[i]);
-	for (size_t i = 0; i < omit.n; i++)
-		set_expression(m, m->first_omit + i, omit.values[i]);
+		set_grep(m, &m->expressions[ntexts + i], grep.values[i],
+		    spec->keys);
+	for (size_t i = 0; i < spec->omit.n; i++)
+		expression_init(&m->expressions[m->first_omit + i], "omit",
+		    spec->omit.values[i], m->ignore_case);
 	return (m);
 }
 
 const struct bk_bytes *
 matcher_texts(const struct matcher *m, size_t *n)
 {
-	*n = m->ntexts;
+	*n = m->nalternatives > 0 ? m->nalternatives : m->ntexts;
 	return (m->texts);
 }
 
@@ -200,31 +259,56 @@ convert(struct matcher *m, struct bk_bytes payload, struct bk_bytes *printed)
 			     SHORT_FOREIGN);
 }
 
-/* Like search(), in both the stored and the printed form of an entry. */
+/* Like search(), in the payload and in another form of it. */
 static inline int
 search_entry(struct matcher *m, size_t i, struct bk_bytes payload,
-    struct bk_bytes printed)
+    struct bk_bytes other)
 {
-	int found = search(m, i, printed), stored;
+	int found = search(m, i, other), stored;
 
-	if (found == 1 || printed.data == payload.data)
+	if (found == 1 ||
+	    (other.data == payload.data && other.len == payload.len))
 		return (found);
 	stored = search(m, i, payload);
 	return (stored != 0 ? stored : found);
+}
+
+/* Like search(), in the payload and in the text that the fields come from. */
+static int
+search_unwrapped(struct matcher *m, size_t i, struct bk_bytes payload)
+{
+	bool lacks_memory = false;
+	struct bk_bytes text =
+	    envelope_remove(&m->envelope, payload, &lacks_memory);
+
+	text = envelope_remove_crs(&m->envelope, text, &lacks_memory);
+	if (!lacks_memory)
+		return (search_entry(m, i, payload, text));
+	m->failure = NO_MEMORY;
+	return (-1);
+}
+
+static size_t
+skip_by_texts(const struct matcher *m, struct bk_bytes text)
+{
+	if (m->skips_by_parts)
+		return (literal_find_any(text, m->parts, m->nalternatives,
+		    m->ignore_case));
+	if (m->required_len == 0)
+		return (0);
+	return (literal_find(text,
+	    (struct bk_bytes){m->required, m->required_len}, m->ignore_case));
 }
 
 static size_t
 skip(void *state, struct bk_bytes text)
 {
 	const struct matcher *m = state;
+	size_t own = skip_by_texts(m, text), further = 0;
 
-	if (m->skips_by_parts)
-		return (literal_find_any(text, m->parts, m->ntexts,
-		    m->ignore_case));
-	if (m->required_len == 0)
-		return (0);
-	return (literal_find(text,
-	    (struct bk_bytes){m->required, m->required_len}, m->ignore_case));
+	if (m->further != NULL && own < text.len)
+		further = m->further->skip(m->further_state, text);
+	return (MAX(own, further));
 }
 
 /* The failure of an alternative does not matter if another one matches. */
@@ -234,7 +318,12 @@ test_alternatives(struct matcher *m, struct bk_bytes payload,
 {
 	enum bk_match result = BK_NO_MATCH;
 
-	for (size_t i = 0; i < m->nalternatives; i++) {
+	if (m->set != NULL &&
+	    (word_set_matches(m->set, payload) ||
+		(printed.data != payload.data &&
+		    word_set_matches(m->set, printed))))
+		return (BK_MATCH);
+	for (size_t i = m->nset; i < m->nalternatives; i++) {
 		int found = search_entry(m, i, payload, printed);
 
 		if (found == 1)
@@ -247,9 +336,8 @@ test_alternatives(struct matcher *m, struct bk_bytes payload,
 
 /* The failure of an expression does not matter if anything else rules the payload out. */
 static enum bk_match
-test(void *state, struct bk_bytes payload)
+test_texts(struct matcher *m, struct bk_bytes payload)
 {
-	struct matcher *m = state;
 	enum bk_match result = BK_MATCH;
 	struct bk_bytes printed;
 	enum short_result form = convert(m, payload, &printed);
@@ -260,20 +348,37 @@ test(void *state, struct bk_bytes payload)
 		m->failure = NO_MEMORY;
 		return (BK_MATCH_FAILED);
 	}
-	if (m->nalternatives > 0 &&
+	if (m->needs_alternative &&
 	    (result = test_alternatives(m, payload, printed)) == BK_NO_MATCH)
 		return (BK_NO_MATCH);
 	for (size_t i = m->nalternatives; i < m->nexpressions; i++) {
-		int found = search_entry(m, i, payload, printed);
+		bool unwraps =
+		    m->expressions[i].defines_field && form == SHORT_FOREIGN;
+		int found = unwraps ? search_unwrapped(m, i, payload) :
+				      search_entry(m, i, payload, printed);
 
 		if (found == (i < m->first_omit ? 0 : 1) ||
 		    (found < 0 && m->required_len > 0 &&
-			skip(m, payload) == payload.len))
+			skip_by_texts(m, payload) == payload.len))
 			return (BK_NO_MATCH);
 		if (found < 0)
 			result = BK_MATCH_FAILED;
 	}
 	return (result);
+}
+
+/* BK_NO_MATCH of either test wins. Otherwise the further test decides, unless it matches. */
+static enum bk_match
+test(void *state, struct bk_bytes payload)
+{
+	struct matcher *m = state;
+	enum bk_match further = m->further != NULL ?
+	    m->further->test(m->further_state, payload) :
+	    BK_MATCH;
+	enum bk_match own =
+	    further != BK_NO_MATCH ? test_texts(m, payload) : BK_NO_MATCH;
+
+	return (own == BK_NO_MATCH || further == BK_MATCH ? own : further);
 }
 
 static void *
@@ -284,6 +389,12 @@ copy_state(const void *state)
 
 	if (m == NULL)
 		return (NULL);
+	if (m->further != NULL &&
+	    (m->further_state = m->own_state =
+		    m->further->copy(model->further_state)) == NULL) {
+		matcher_free(m);
+		return (NULL);
+	}
 	memcpy(m->texts, model->texts, m->ntexts * sizeof(*m->texts));
 	memcpy(m->parts, model->parts, m->ntexts * sizeof(*m->parts));
 	for (size_t i = 0; i < m->nexpressions; i++) {

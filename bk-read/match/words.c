@@ -18,17 +18,17 @@ is_word_byte(uint8_t c)
 	    (c >= '0' && c <= '9') || c == '_');
 }
 
-static bool
-splits_word(struct bk_bytes text, size_t at)
+bool
+words_may_end(struct bk_bytes text, size_t at)
 {
-	return (at > 0 && at < text.len && is_word_byte(text.data[at - 1]) &&
-	    is_word_byte(text.data[at]));
+	return (at == 0 || at >= text.len || !is_word_byte(text.data[at - 1]) ||
+	    !is_word_byte(text.data[at]));
 }
 
-static bool
-may_begin(struct bk_bytes text, size_t at)
+bool
+words_may_begin(struct bk_bytes text, size_t at)
 {
-	return (!splits_word(text, at) ||
+	return (words_may_end(text, at) ||
 	    bk_ends_with_escape((struct bk_bytes){text.data, at}));
 }
 
@@ -40,8 +40,8 @@ words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
 		at += literal_find((struct bk_bytes){text.data + at,
 				       text.len - at},
 		    words, ignore_case);
-		if (at < text.len && !splits_word(text, at + words.len) &&
-		    may_begin(text, at))
+		if (at < text.len && words_may_end(text, at + words.len) &&
+		    words_may_begin(text, at))
 			return (at);
 	}
 	return (text.len);
@@ -87,6 +87,6 @@ words_fold(struct expression *e, const char *words)
 		    BK_REGEX_IGNORE_CASE);
 	bk_buf_fini(&pattern);
 	*e = (struct expression){.forms[FORM_MAIN] = regex,
-	    .may_begin = may_begin};
+	    .may_begin = words_may_begin};
 	return (regex != NULL);
 }

@@ -9,6 +9,9 @@
 
 #include "bk-read/match/expression.h"
 
+/* These return whether a match may begin or end at the offset `at`. */
+bool words_may_begin(struct bk_bytes text, size_t at);
+bool words_may_end(struct bk_bytes text, size_t at);
 /* Returns the offset of the first match from `at` on, or text.len. Only the case of ASCII
  * letters can be ignored. */
 size_t words_find(struct bk_bytes text, size_t at, struct bk_bytes words,

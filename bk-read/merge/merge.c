@@ -15,6 +15,9 @@
  * Starting reads again halves the speed. With few enough logs, a read of small
  * entries therefore pauses instead, and keeps the one response that it has.
  *
+ * An entry that a search skips says nothing about the time of the log's next match,
+ * which may be older. The other logs therefore wait for that match.
+ *
  * With -f or -F, a log that waits for new entries leaves the heap. New entries
  * of the other logs are then delayed by DELAY_MS, because an entry becomes
  * readable only some time after it was added.
@@ -62,8 +65,7 @@ struct merged {
 	size_t heap_index;
 	int64_t expected; /* The log's key while its queue is empty. */
 	int64_t previous; /* The key of the entry that was queued last. */
-	/* The latest time that a search has skipped since then. The next key is no lower, so
-	 * the matches are printed in the order that they have without the search. */
+	/* The latest time that a search has skipped since then, or INT64_MIN. */
 	int64_t skipped;
 	/* The item that was queued last is a position or the start of a group. */
 	bool ends_with_marker;
@@ -398,7 +400,7 @@ merge_enqueue(struct merge_log *in, const struct bk_read_entry *e)
 	    bookie_index(l, e->bookie), (uint32_t)e->payload.len};
 	bool first = is_empty(l);
 
-	l->expected = item.key = MAX(item.key, l->skipped);
+	l->expected = item.key;
 	if (first)
 		update(l);
 	if (fits(l, sizeof(item) + item.len)) {
@@ -453,16 +455,8 @@ merge_skip(struct merge_log *in, int64_t time_ms)
 {
 	struct merged *l = in->merged;
 
-	if (l == NULL || time_ms == BK_TIME_UNKNOWN || time_ms <= l->skipped)
-		return;
-	/* A skipped entry from the future must not hold back a follower's next match. */
-	if (l->m->run->o->follow)
-		time_ms = MIN(time_ms, bk_wall_ms());
-	l->expected = l->skipped = time_ms;
-	if (is_empty(l)) {
-		update(l);
-		merge_print(l->m);
-	}
+	if (l != NULL && time_ms != BK_TIME_UNKNOWN)
+		l->skipped = MAX(l->skipped, time_ms);
 }
 
 void
@@ -550,8 +544,18 @@ on_idle(void *arg)
 void
 merge_wait_begin(struct merge_log *in)
 {
-	if (in->merged != NULL && in->source->run->o->follow)
-		bk_timer_set(in->merged->idle_timer, IDLE_AFTER);
+	struct merged *l = in->merged;
+
+	if (l == NULL || !in->source->run->o->follow)
+		return;
+	bk_timer_set(l->idle_timer, IDLE_AFTER);
+	/* A busy log without matches never becomes idle, but must not hold back the others.
+	 * It has now been searched to its end, so an older match would be a late one. */
+	if (l->skipped > l->expected) {
+		l->expected = MIN(l->skipped, bk_wall_ms());
+		update(l);
+		merge_print(l->m);
+	}
 }
 
 void

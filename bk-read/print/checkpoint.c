@@ -5,6 +5,7 @@
  * is saved only after the consumer has read that entry from standard output.
  * The next run may therefore repeat entries, but it skips none. To achieve
  * this, each position is queued with the output offset at which its entry ends.
+ * With --tally, all positions instead wait for the end of the result.
  */
 #include "bk-read/print/checkpoint.h"
 
@@ -27,6 +28,7 @@
  * Pruning removes the positions of entries that the consumer has already
  * read. */
 #define PRUNE_EVERY 4096
+#define NO_RESULT INT64_MAX
 
 static const int stop_signals[] = {SIGHUP, SIGINT, SIGTERM};
 #define NSIGNALS (sizeof(stop_signals) / sizeof(*stop_signals))
@@ -47,6 +49,8 @@ struct checkpoint {
 	int64_t pruned;   /* Offset of the last mark that left the queue. */
 	/* The list of the sources that have a position to save. */
 	struct checkpoint_log *unsaved;
+	/* With --tally, the offset at which the result ends, or NO_RESULT. Otherwise 0. */
+	int64_t result_end;
 	int status; /* Exit status of the first failure. */
 	/* Bytes of standard output that the receiving process had read at the
 	 * last check, or -1. Used to detect that it has stopped reading. */
@@ -106,13 +110,23 @@ prune(struct checkpoint *c, int64_t offset)
 static void
 stage_positions(struct checkpoint *c)
 {
-	prune(c, output_consumed(c->out));
+	int64_t consumed = output_consumed(c->out);
+
+	if (consumed < c->result_end)
+		return;
+	prune(c, consumed);
 	for (; c->unsaved != NULL; c->unsaved = c->unsaved->next_unsaved) {
 		if (c->status == EX_OK)
 			c->status = cursor_set(&c->run->cursors,
 			    c->unsaved->source, c->unsaved->unsaved);
 		c->unsaved->unsaved.kind = CURSOR_NONE;
 	}
+}
+
+void
+checkpoint_release(struct checkpoint *c)
+{
+	c->result_end = output_queued(c->out);
 }
 
 int
@@ -178,7 +192,8 @@ checkpoint_finish(struct checkpoint *c, const char *source)
 	int64_t pause = 0;
 	bool in_pipeline = false;
 
-	while (count_marks(c) > 0 && output_error(c->out) == 0 &&
+	while ((count_marks(c) > 0 || run->o->tally) &&
+	    output_error(c->out) == 0 &&
 	    output_consumed(c->out) < output_queued(c->out)) {
 		bool stalled = !in_pipeline && is_stalled(c);
 
@@ -253,7 +268,7 @@ checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
 	/* A position can normally be saved only once the consumer has read the
 	 * output before it. Nothing has been printed from this log or ledger
 	 * yet, so its position can be saved without waiting. */
-	if (!log->printed) {
+	if (!log->printed || c->run->o->tally) {
 		set_consumed(c, &m);
 	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
 		c->status = bk_runtime_fail(BK_ENOMEM, "%s", log->source);
@@ -293,6 +308,7 @@ checkpoint_new(struct run *run, struct output *out)
 		return (NULL);
 	c->run = run;
 	c->out = out;
+	c->result_end = run->o->tally ? NO_RESULT : 0;
 	c->stall_offset = -1;
 	c->saved_at = bk_clock_now() - SAVE_INTERVAL;
 	bk_buf_init(&c->marks);

@@ -28,6 +28,9 @@ void checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
  * replaced, so skipping entries takes no memory. */
 void checkpoint_advance(struct checkpoint *c, struct checkpoint_log *log,
     struct cursor cursor);
+/* With --tally, no position is saved until the consumer has read the output that is queued
+ * at this call. */
+void checkpoint_release(struct checkpoint *c);
 /* Writes to the cursor file the position of the last entry that the receiving
  * process has read from bk-read's standard output. Returns an exit status. */
 int checkpoint_save(struct checkpoint *c);

@@ -3,7 +3,9 @@
 
 #include "base/os/clock.h"
 #include "bk-read/journal/short.h"
+#include "bk-read/print/escaper.h"
 #include "bk-read/print/highlight.h"
+#include "format/format_parts.h"
 #include "format/json.h"
 #include "tool/async_stdout.h"
 
@@ -31,6 +33,8 @@ struct output {
 	void (*failed)(void *arg);
 	void *arg;
 	int error;
+	/* Signalled when the buffer has drained, or a write has failed. */
+	struct bk_event progressed;
 	int64_t full_since;    /* 0 unless the buffer is full. */
 	int64_t longest_stall; /* See output_take_stall(). */
 	bool lines;     /* Payloads are printed with a one-byte delimiter. */
@@ -42,10 +46,13 @@ struct output {
 	struct matcher *marker;
 	bool journal; /* Journal entries are printed in the short format. */
 	struct short_format short_format;
-	bool in_line; /* The output does not end with a newline. */
+	struct fields *fields; /* Finds the keys of --format, or is NULL. */
+	bool in_line;          /* The output does not end with a newline. */
+	struct escaper escaper;
 	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
-	struct bk_bytes text; /* What is printed for its payload. */
+	struct bk_bytes text;          /* What is printed for its payload. */
+	const struct bk_bytes *values; /* One for each %{KEY}. */
 	int64_t ledger_id, lac;
 	const char *name;
 };
@@ -58,6 +65,7 @@ on_drained(void *arg)
 
 	out->longest_stall = MAX(out->longest_stall, stall);
 	out->full_since = 0;
+	bk_event_signal(&out->progressed);
 	out->drained(out->arg);
 }
 
@@ -67,6 +75,7 @@ on_failed(void *arg, int error)
 	struct output *out = arg;
 
 	out->error = error;
+	bk_event_signal(&out->progressed);
 	out->failed(out->arg);
 }
 
@@ -98,6 +107,10 @@ value_of(void *arg, char letter, struct bk_value *v)
 	case 'T':
 		if (out->entry->time_ms != BK_TIME_UNKNOWN)
 			bk_value_int(v, out->entry->time_ms);
+		break;
+	case '{':
+		if (out->values[v->number].data != NULL)
+			bk_value_bytes(v, out->values[v->number]);
 		break;
 	case 'n':
 		bk_value_text(v, out->name);
@@ -135,6 +148,17 @@ output_open(struct bk_loop *loop, const struct options *o,
 
 	if (out == NULL)
 		return (NULL);
+	if (o->printer.format != NULL &&
+	    bk_format_uses(o->printer.format, '{') &&
+	    (out->fields = fields_of_format(&o->field_options,
+		 o->printer.format)) == NULL) {
+		free(out);
+		return (NULL);
+	}
+	if (o->tally && !o->tally_json && o->printer.format != NULL)
+		out->escaper.scope = ESCAPES_ROW;
+	else if (!o->tally && out->fields != NULL && isatty(STDOUT_FILENO))
+		out->escaper.scope = ESCAPES_FIELDS;
 	out->printer = o->printer;
 	out->printer.value = value_of;
 	out->printer.members = put_members;
@@ -156,6 +180,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->async_stdout =
 	    bk_async_stdout_new(loop, STDOUT_FILENO, HIGH_WATER, &events, out);
 	if (out->async_stdout == NULL) {
+		fields_free(out->fields);
 		free(out);
 		return (NULL);
 	}
@@ -175,13 +200,75 @@ grow_pipe(struct output *out)
 	out->grow_pipe = false;
 }
 
+/* Makes `e` the entry that the tokens of --format describe. */
+static enum short_result
+begin_entry(struct output *out, const struct bk_read_entry *e,
+    int64_t ledger_id, const char *name, int64_t lac)
+{
+	out->entry = e;
+	out->ledger_id = ledger_id;
+	out->name = name;
+	out->lac = lac;
+	out->text = e->payload;
+	if (out->fields != NULL &&
+	    (out->values = fields_read(out->fields, e->payload, NULL)) == NULL)
+		return (SHORT_NO_MEMORY);
+	return (out->journal ?
+		short_convert(&out->short_format, e->payload, &out->text) :
+		SHORT_FOREIGN);
+}
+
+static int
+escape_part(void *arg, char letter, struct bk_buf *b, size_t len)
+{
+	struct output *out = arg;
+
+	return (escaper_rewrite(&out->escaper, letter, b, len));
+}
+
+/* Appends the current entry to `b`. Returns 0, or -1 when out of memory. */
+static int
+put_entry(struct output *out, struct bk_buf *b)
+{
+	if (out->escaper.scope == ESCAPES_NOTHING)
+		return (bk_printer_put(&out->printer, out, out->text, b));
+	return (bk_format_put_parts(out->printer.format, value_of, escape_part,
+	    out, b));
+}
+
+int
+output_render(struct output *out, const struct bk_read_entry *e,
+    int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b)
+{
+	enum short_result form = begin_entry(out, e, ledger_id, name, lac);
+
+	if (form == SHORT_HIDDEN)
+		return (0);
+	if (form == SHORT_NO_MEMORY ||
+	    (out->printer.format != NULL && put_entry(out, b) == -1))
+		return (-1);
+	escaper_end_row(&out->escaper, b);
+	return (1);
+}
+
+bool
+output_write(struct output *out, struct bk_env *env, struct bk_bytes bytes)
+{
+	if (bk_buf_put(out->buf, bytes.data, bytes.len) == -1)
+		out->error = ENOMEM;
+	bk_async_stdout_schedule(out->async_stdout);
+	while (out->error == 0 && output_full(out))
+		(void)bk_event_wait(env, &out->progressed, BK_FOREVER);
+	return (out->error == 0);
+}
+
 bool
 output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
     const char *name, int64_t lac, bool separates)
 {
 	struct bk_buf *b = out->buf;
 	size_t before = bk_buf_len(b), len = e->payload.len;
-	enum short_result form = SHORT_FOREIGN;
+	enum short_result form;
 
 	/* Fast path: copy the line directly into the buffer. The buffer must
 	 * already hold data, which means that a write is scheduled. The line
@@ -196,14 +283,7 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		memcpy(p, e->payload.data, len);
 		return (true);
 	}
-	out->entry = e;
-	out->ledger_id = ledger_id;
-	out->name = name;
-	out->lac = lac;
-	out->text = e->payload;
-	if (out->journal)
-		form =
-		    short_convert(&out->short_format, e->payload, &out->text);
+	form = begin_entry(out, e, ledger_id, name, lac);
 	if (form == SHORT_HIDDEN)
 		return (!output_full(out));
 	if (out->colours != NULL && len > 0 &&
@@ -211,7 +291,7 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 		out->text = bk_buf_content(&out->coloured);
 	if (form == SHORT_NO_MEMORY ||
 	    (separates && !out->in_line && bk_buf_printf(b, "--\n") == -1) ||
-	    bk_printer_put(&out->printer, out, out->text, b) == -1) {
+	    put_entry(out, b) == -1) {
 		b->end = b->start + before;
 		out->error = ENOMEM;
 		out->failed(out->arg);
@@ -326,7 +406,9 @@ output_close(struct output *out)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);
 	bk_buf_fini(&out->coloured);
+	escaper_fini(&out->escaper);
 	short_fini(&out->short_format);
+	fields_free(out->fields);
 	bk_printer_fini(&out->printer);
 	free(out);
 	return (error);

@@ -3,6 +3,7 @@
 #define READ_OUTPUT_H
 
 #include "bk-read/conf/options.h"
+#include "env/fiber.h"
 #include "loop/core/loop.h"
 
 struct output;
@@ -16,6 +17,14 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
  * `separates`, a line "--" precedes the entry, unless the output is within a line. */
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, bool separates);
+/* Appends to `b` what -o would print for an entry, or nothing without -o. Unless the rows
+ * of --tally are JSON, the text is escaped for a row, and lacks its final newline. Returns 1, 0
+ * if --journal hides the entry, or -1 when out of memory. */
+int output_render(struct output *out, const struct bk_read_entry *e,
+    int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b);
+/* Queues bytes, and blocks while the buffer is full. Returns false after an error. */
+bool output_write(struct output *out, struct bk_env *env,
+    struct bk_bytes bytes);
 bool output_full(const struct output *out);
 /* Returns whether all output is written, and its last line is complete. */
 bool output_is_at_rest(const struct output *out);

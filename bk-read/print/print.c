@@ -1,6 +1,10 @@
 /* print.c - prints entries, and lets the logs take turns. */
 #include "bk-read/print/print.h"
 
+#include "bk-read/print/tally_rows.h"
+
+#include <sysexits.h>
+
 /* Logs that are read at once take turns to print, so that a busy log cannot
  * starve the others. Each may print about this many bytes per turn, even if
  * another log has already filled the output buffer. */
@@ -43,26 +47,38 @@ turn_continues(struct print_log *l, int64_t size)
 	return (false);
 }
 
+/* Queues an entry for output. Returns false if --journal hides it. */
+static bool
+put_entry(struct print_log *l, const struct bk_read_entry *e, int64_t ledger_id,
+    int64_t lac, bool *has_capacity)
+{
+	struct printer *p = l->printer;
+	int64_t before = p->run->o->journal ? output_queued(p->out) : -1;
+	bool separates = p->run->o->separates && p->last != NULL &&
+	    (p->last != l || l->begins_group);
+
+	if (p->shares_terminal)
+		bk_progress_hide(p->run->progress);
+	*has_capacity =
+	    output_put(p->out, e, ledger_id, l->source->log, lac, separates);
+	if (before != -1 && output_queued(p->out) == before)
+		return (false);
+	p->last = l;
+	l->begins_group = false;
+	return (true);
+}
+
 bool
 print_entry(struct print_log *l, const struct bk_read_entry *e,
     int64_t ledger_id, int64_t lac)
 {
 	struct run *run = l->printer->run;
-	int64_t before = run->o->journal ? output_queued(l->printer->out) : -1;
-	bool separates = run->o->separates && l->printer->last != NULL &&
-	    (l->printer->last != l || l->begins_group);
-	bool has_capacity, is_hidden;
+	bool has_capacity = true;
+	bool is_shown = l->printer->tally != NULL ?
+	    tally_add(l->printer->tally, l->printer->out, e, ledger_id,
+		l->source->log, lac) :
+	    put_entry(l, e, ledger_id, lac, &has_capacity);
 
-	if (l->printer->shares_terminal)
-		bk_progress_hide(run->progress);
-	has_capacity = output_put(l->printer->out, e, ledger_id, l->source->log,
-	    lac, separates);
-	/* --journal prints nothing for an entry without a message. */
-	is_hidden = before != -1 && output_queued(l->printer->out) == before;
-	if (!is_hidden) {
-		l->printer->last = l;
-		l->begins_group = false;
-	}
 	l->position.printed = true;
 	if (l->printer->checkpoint != NULL)
 		checkpoint_record(l->printer->checkpoint, &l->position,
@@ -71,7 +87,7 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
 	run->nread++;
 	run->nbytes += (int64_t)e->payload.len;
 	/* With --context, the filter counts the matches. */
-	if (run->left > 0 && run->o->context == 0 && !is_hidden &&
+	if (run->left > 0 && run->o->context == 0 && is_shown &&
 	    --run->left == 0)
 		run_stop(run);
 	return (has_capacity && !run->stop);
@@ -89,6 +105,19 @@ print_in_turn(struct print_log *l, const struct bk_read_entry *e)
 	if (run->concurrent == 1 || run->stop)
 		return (more);
 	return (turn_continues(l, output_queued(l->printer->out) - before));
+}
+
+void
+print_tally(struct printer *p)
+{
+	/* If nothing could be read, a count of 0 would mislead. */
+	bool is_unknown = p->run->status != EX_OK && p->run->nread == 0;
+
+	bk_progress_free(p->run->progress);
+	p->run->progress = NULL;
+	if (!is_unknown && tally_finish(p->tally) &&
+	    tally_print(p->tally, p->out) && p->checkpoint != NULL)
+		checkpoint_release(p->checkpoint);
 }
 
 bool

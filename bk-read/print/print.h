@@ -3,12 +3,14 @@
 #define READ_PRINT_H
 
 #include "bk-read/print/checkpoint.h"
+#include "bk-read/print/tally.h"
 
 struct printer {
 	struct run *run;
 	struct output *out;
 	/* Updates the cursor file; NULL if none is being updated. */
 	struct checkpoint *checkpoint;
+	struct tally *tally; /* Counts the entries instead, unless NULL. */
 	/* Fires when a log has used up its turn; see print_next_round(). */
 	struct bk_timer *round;
 	/* Entries and the progress line appear together. */
@@ -35,6 +37,8 @@ bool print_entry(struct print_log *l, const struct bk_read_entry *e,
 /* Like print_entry(), for an entry of the current read. It also pauses a log whose
  * turn is over. */
 bool print_in_turn(struct print_log *l, const struct bk_read_entry *e);
+/* Prints the result of --tally, and lets the cursor move once it has been read. */
+void print_tally(struct printer *p);
 /* Resumes the logs that print_in_turn() has paused. */
 void print_next_round(struct printer *p);
 bool print_is_full(const struct printer *p);

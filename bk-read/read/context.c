@@ -265,12 +265,6 @@ context_print(struct reading *r)
 		r->walk.next = f.walk.next;
 	} else if (r->run->left == 0 && !expects_context(&f)) {
 		run_stop(r->run);
-	} else if (r->o->follow &&
-	    (r->walk.chain == NULL ||
-		c->position + 1 >=
-		    bk_named_log_reader_chain(r->walk.chain)->count)) {
-		/* A busy log without matches must not hold back the others in a merge. */
-		filter_skip_time(&r->filter, r->filter.searched_time);
 	}
 	close_ledger(&f);
 	bk_runs_fini(&r->filter.noted);

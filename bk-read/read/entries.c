@@ -5,7 +5,6 @@
 #include "bk-read/read/transfer.h"
 #include "bk-read/read/verify.h"
 #include "client/core/lost.h"
-#include "client/ledger/ledger_times.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
@@ -36,21 +35,6 @@ announce_read(void *arg, bool begins)
 	transfer_announce(r, &r->walk, begins);
 }
 
-/* The next ledger may begin with older entries, so the order of a merge depends on the
- * time at which this one ends, even if an index has excluded that entry. */
-static void
-pass_excluded_time(struct reading *r)
-{
-	int64_t last = r->walk.next - 1;
-	struct bk_ledger_times t;
-
-	if (last == bk_reader_lac(r->walk.reader) &&
-	    bk_ledger_times_get(bk_reader_meta(r->walk.reader), &t))
-		filter_skip_time(&r->filter, t.max_ms);
-	else if (bk_walk_probe(&r->walk, last) == BK_OK)
-		filter_skip_time(&r->filter, r->walk.probed_time);
-}
-
 /* The matches before an error are printed too. */
 static enum bk_status
 search_with_context(struct transfer *t, int64_t last,
@@ -75,7 +59,6 @@ read_run(void *arg, int64_t last, struct bk_read_options *options)
 {
 	struct reading *r = arg;
 	struct transfer t = {r, &r->walk, offer_entry, &r->filter};
-	enum bk_status status;
 
 	if (r->o->verify) {
 		if (verify_entries(r, r->walk.next, last) != EX_OK)
@@ -86,10 +69,7 @@ read_run(void *arg, int64_t last, struct bk_read_options *options)
 	options->sieve = r->run->sieve;
 	if (r->o->context > 0)
 		return (search_with_context(&t, last, options));
-	status = transfer_run(&t, last, options);
-	if (status == BK_OK && r->excluded && r->o->merge)
-		pass_excluded_time(r);
-	return (status);
+	return (transfer_run(&t, last, options));
 }
 
 /* Reports and skips entries that were given up as lost. */

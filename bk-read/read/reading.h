@@ -44,8 +44,6 @@ struct reading {
 	/* True if every entry that exists so far is queued for output. */
 	bool caught_up;
 	bool following; /* True with -f or -F, once a ledger has been opened. */
-	/* A search has skipped the last entry without reading it. */
-	bool excluded;
 	struct outage outage;
 	/* Whether reading_done() has been called, and its status. */
 	bool done;

@@ -10,8 +10,7 @@ got_entry(void *arg, const struct bk_read_entry *e)
 
 	if (r->run->stop)
 		return (false);
-	r->excluded = e->match == BK_MATCH_EXCLUDED;
-	if (!r->excluded)
+	if (e->match != BK_MATCH_EXCLUDED)
 		reading_progressed(r);
 	if ((offer = t->offer(t->arg, e)) == OFFER_REFUSED) {
 		/* End this read. The next one starts at this entry. */

@@ -41,7 +41,9 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 	query.name_stat = *bk_named_log_reader_stat(w->chain);
 	query.texts = matcher_texts(s->o->matcher, &query.ntexts);
 	query.any = matcher_accepts_any(s->o->matcher);
-	if (s->index == NULL && query.ntexts > 0)
+	if (s->o->where != NULL)
+		where_narrow(s->o->where, &query);
+	if (s->index == NULL && query.ntexts + query.nalso > 0)
 		s->index = bk_index_search_new(&query);
 	if (s->index != NULL && !bk_index_search_has_keys(s->index))
 		lookup_end(s);
@@ -59,6 +61,7 @@ void
 lookup_advise(struct selection *s)
 {
 	bool by_pattern = s->matched && s->o->npatterns == 1;
+	bool helps_where = s->o->where != NULL && where_uses_index(s->o->where);
 
 	if (s->index == NULL || s->o->follow || s->run->suggested_index ||
 	    bk_clock_now() - s->run->search_began < SLOW_SEARCH ||
@@ -68,8 +71,9 @@ lookup_advise(struct selection *s)
 	s->run->suggested_index = true;
 	reading_drain(&s->reading);
 	bk_log(BK_LOG_WARNING,
-	    "%s: to make --find faster, run: bk-ledger index %s%s%s%s",
-	    s->source.name, s->o->keyring != NULL ? "--seal FILE " : "",
+	    "%s: to make %s faster, run: bk-ledger index %s%s%s%s",
+	    s->source.name, helps_where ? "--where" : "--find",
+	    s->o->keyring != NULL ? "--seal FILE " : "",
 	    by_pattern ? "--match '" : "",
 	    by_pattern ? s->o->patterns[0] : s->source.name,
 	    by_pattern ? "'" : "");

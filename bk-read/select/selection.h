@@ -24,6 +24,8 @@ struct selection {
 	/* True if reading was stopped before this log or ledger had a position
 	 * to save in the cursor file. */
 	bool interrupted;
+	struct cursor
+	    resumed_at; /* The position in the cursor file, if one applied. */
 	struct bk_index_search *index; /* See lookup.h; may be NULL. */
 	struct scouts scouts;
 	/* If this source is a part of a log, its ledgers; see parts.h. */

@@ -357,6 +357,8 @@ find_start(struct selection *s, struct bk_log_ranges *p,
 	*b = (struct start){0};
 	if (!s->o->follow)
 		bk_ranges_find_end(p, s->o->verify ? NULL : &s->last_end);
+	if (resumes && s->resumed_at.kind == CURSOR_NONE)
+		s->resumed_at = *at;
 	if (resumes && at->kind != CURSOR_ORIGIN)
 		s->window.since = INT64_MIN;
 	if ((status = search_ledgers(s, p)) != BK_OK)

@@ -314,6 +314,13 @@ looks_mistyped(const char *pair)
 	    (comma != NULL && strchr(comma, '=') != NULL));
 }
 
+/* Return whether a --where argument is a comparison as in bk-read, such as status>=500. */
+static bool
+is_comparison(const char *pair)
+{
+	return (strchr("<>!", strchr(pair, '=')[-1]) != NULL);
+}
+
 /* Build the subscription's header filter from the --where options. A single
  * --where with an empty value removes the filter from the subscription. */
 static void
@@ -334,6 +341,10 @@ parse_where(struct options *o)
 			&o->where) == -1)
 			bk_usage("option --where: '%s' is not in the form "
 				 "NAME=VALUE",
+			    given.where.values[i]);
+		if (is_comparison(given.where.values[i]))
+			bk_usage(
+			    "option --where: '%s': hub-sub can only test whether a header equals a value, so NAME may not end in <, > or !",
 			    given.where.values[i]);
 		if (looks_mistyped(given.where.values[i]))
 			bk_log(BK_LOG_WARNING,

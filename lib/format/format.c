@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "base/log/log.h"
 #include "config/opt/opt.h"
+#include "format/format_parts.h"
 #include "format/time_format.h"
 
 static const char *const encodings[] = {"", "hex", "b64", "json", "iso",
@@ -92,10 +93,29 @@ describe_unknown_token(char letter, const char *tokens)
 	char list[200] = "%%";
 
 	for (size_t n = 2; *tokens != '\0' && n < sizeof(list); tokens++)
-		n += (size_t)snprintf(list + n, sizeof(list) - n, ", %%%c",
-		    *tokens);
+		n += (size_t)snprintf(list + n, sizeof(list) - n, ", %%%c%s",
+		    *tokens, *tokens == '{' ? "KEY}" : "");
 	(void)snprintf(problem, sizeof(problem),
 	    "unknown token %%%c; expected one of %s", letter, list);
+}
+
+/* Parse the rest of "%{KEY}". */
+static int
+parse_key(const char **text, struct bk_piece *p)
+{
+	size_t len = strcspn(*text, "}");
+
+	if (len == 0 || (*text)[len] != '}') {
+		(void)snprintf(problem, sizeof(problem),
+		    "%%{ needs a key and a closing brace, as in %%{status}");
+		return (-1);
+	}
+	if ((p->key = strndup(*text, len)) == NULL) {
+		(void)snprintf(problem, sizeof(problem), "out of memory");
+		return (-1);
+	}
+	*text += len + 1;
+	return (0);
 }
 
 /* Parse a format token such as "%s" or "%s{hex}". *text points just after the
@@ -116,6 +136,8 @@ parse_token(const char **text, const char *tokens, struct bk_piece *p)
 		return (-1);
 	}
 	p->letter = letter;
+	if (letter == '{' && parse_key(text, p) == -1)
+		return (-1);
 	return (**text == '{' ? parse_encoding(text, p) : 0);
 }
 
@@ -193,8 +215,10 @@ bk_format_free(struct bk_format *f)
 	if (f == NULL)
 		return;
 	bk_buf_fini(&f->literals);
-	for (size_t i = 0; i < f->npieces; i++)
+	for (size_t i = 0; i < f->npieces; i++) {
 		bk_time_format_free(f->pieces[i].time_format);
+		free(f->pieces[i].key);
+	}
 	free(f->pieces);
 	free(f);
 }
@@ -206,6 +230,15 @@ bk_format_uses(const struct bk_format *f, char letter)
 		if (f->pieces[i].letter == letter)
 			return (true);
 	return (false);
+}
+
+const char *
+bk_format_key(const struct bk_format *f, size_t i)
+{
+	for (size_t at = 0; at < f->npieces; at++)
+		if (f->pieces[at].key != NULL && i-- == 0)
+			return (f->pieces[at].key);
+	return (NULL);
 }
 
 int
@@ -259,8 +292,9 @@ warn_encoding(const struct bk_piece *p)
 
 	if (!warned)
 		bk_log(BK_LOG_WARNING,
-		    "option --format: {%s} has no effect on %%%c; remove it",
-		    encodings[p->encoding], p->letter);
+		    "option --format: {%s} has no effect on %%%c%s; remove it",
+		    encodings[p->encoding], p->letter,
+		    p->key != NULL ? "KEY}" : "");
 	warned = true;
 }
 
@@ -317,19 +351,36 @@ int
 bk_format_put(const struct bk_format *f, bk_value_fn *value, void *arg,
     struct bk_buf *out)
 {
+	return (bk_format_put_parts(f, value, NULL, arg, out));
+}
+
+int
+bk_format_put_parts(const struct bk_format *f, bk_value_fn *value,
+    bk_part_fn *rewrite, void *arg, struct bk_buf *out)
+{
 	const uint8_t *literals = f->literals.data;
+	int64_t nkeys = 0;
 
 	for (const struct bk_piece *p = f->pieces, *end = p + f->npieces;
 	     p < end; p++) {
-		struct bk_value v = {BK_V_NONE, 0, {NULL, 0}};
+		struct bk_value v = {BK_V_NONE, p->key != NULL ? nkeys++ : 0,
+		    {NULL, 0}};
+		size_t before;
 
 		if (p->len > 0 &&
-		    bk_buf_put(out, literals + p->from, p->len) == -1)
+		    (bk_buf_put(out, literals + p->from, p->len) == -1 ||
+			(rewrite != NULL &&
+			    rewrite(arg, '\0', out, p->len) == -1)))
 			return (-1);
 		if (p->letter == '\0')
 			continue;
 		value(arg, p->letter, &v);
+		before = bk_buf_len(out);
 		if (put_value(out, p, &v) == -1)
+			return (-1);
+		if (rewrite != NULL && bk_buf_len(out) > before &&
+		    rewrite(arg, p->letter, out, bk_buf_len(out) - before) ==
+			-1)
 			return (-1);
 	}
 	return (0);

@@ -27,8 +27,8 @@ void bk_value_text(struct bk_value *v, const char *text);
 struct bk_format;
 
 /* Compile a format string. `tokens` lists the letters allowed after "%"; for
- * example, "se" allows %s and %e. On failure, returns NULL with a thread-local
- * message in *why. */
+ * example, "se" allows %s and %e, and "{" allows %{KEY}. On failure, returns NULL
+ * with a thread-local message in *why. */
 struct bk_format *bk_format_parse(const char *text, const char *tokens,
     const char **why);
 /* Compile the value of -o. Exits on an error, and warns about a likely
@@ -38,12 +38,15 @@ void bk_format_free(struct bk_format *f);
 /* Return whether the format contains "%" followed by `letter`. Callers use this
  * to avoid keeping data that is never printed. */
 bool bk_format_uses(const struct bk_format *f, char letter);
+/* Return the key of the i-th %{KEY}, counted from 0, or NULL if there are fewer. */
+const char *bk_format_key(const struct bk_format *f, size_t i);
 
 /*
  * bk_format_put() appends one formatted item to out. For each token it calls
  * value() to fill *v, which starts as BK_V_NONE. Returns 0, or -1 when out of
  * memory.
  *
+ * - For the i-th %{KEY}, the letter is "{" and v->number starts as i.
  * - BK_V_NONE prints nothing, or null with {json}.
  * - %R prints a number as 4 big-endian bytes.
  * - {hex}, {b64} and {json} encode the value. {json} replaces invalid UTF-8

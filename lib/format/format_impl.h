@@ -25,6 +25,7 @@ struct bk_piece {
 	char letter;
 	enum bk_encoding encoding;
 	struct bk_time_format *time_format; /* For BK_STRFTIME. */
+	char *key;                          /* For %{KEY}. */
 };
 
 struct bk_format {

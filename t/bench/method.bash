@@ -71,6 +71,11 @@ print_method() {
 	the last matches, 0.7 against rg and 0.2 for storing. "search_large" has ten times the
 	data behind the delay proxy, and does not count ZooKeeper's processor time.
 
+	"many_ids" searches that log with --find-from, and includes the bookie's processor time.
+
+	"fields" counts the paths of the failed requests in the logs of t/bench/request_log.c.
+	VictoriaLogs unpacks the two fields from _msg, or has parsed all fields when storing.
+
 	"live" appends 200 lines of that log a second to a file that bk-ship -F follows. It counts
 	the bookie's syncs and disk writes, and the loopback traffic with its TCP/IP headers. The
 	delay from a line's write until bk-read -F prints it is measured in a separate run.
@@ -113,8 +118,8 @@ print_method() {
 	next to its own bookie. A command runs without delay and with a round-trip time of
 	100 ms, and the count is the difference divided by 100 ms. A TCP handshake costs one
 	round trip. "kafka_wan" compares that cluster's times at 100 ms with those of kcat and
-	one broker. Its row for 1 copy appends to an existing log, as kcat does to a topic; the
-	goal is 1.5. Its rows for 10 Mbit/s also limit the proxy's rate. Both sides then move
+	one broker. Its row for 1 copy appends to an existing log, as kcat does to a topic.
+	Its rows for 10 Mbit/s also limit the proxy's rate. Both sides then move
 	108 MB with zstd and keep the messages; the goal is 1.3.
 
 	"gate" uses one server and the keys of admitted machines. It counts round trips as

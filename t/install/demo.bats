@@ -16,8 +16,11 @@ without_reaper() {
 	seq 100 >sample
 	DEMO_LOG=$dir/sample TMPDIR=$dir run -0 without_reaper "$top/.ci/demo"
 	grep -x 'The output is identical to the log.' <<<"$output"
-	[ "$(awk '/^    2025-/ { print $2 }' <<<"$output" | xargs)" = '02:05:00 23:50:00 02:05:00' ]
+	[ "$(awk '/^    2025-..-.. / { print $2 }' <<<"$output" | xargs)" = '02:05:00 23:50:00 02:05:00' ]
 	[ "$(grep -c 'at Cart.pay' <<<"$output")" = 2 ]
+	[ "$(awk '/^    2025-..-..T/ { print $2, length($3) }' <<<"$output" | xargs)" = \
+	    '1 2 9 15 24 40 0 0 0 0 5 8' ]
+	grep -E '^    30  /pay   #+$' <<<"$output"
 	[ "$(sed -n 's/^    sent //p' <<<"$output" | xargs)" = 'welcome reminder invoice' ]
 	[[ ${lines[-1]} = *'Nothing is left running.' ]]
 }

@@ -11,23 +11,33 @@
 
 #define COLUMNS_MAX 32 /* Further columns share one width. */
 
-/* Return how many screen columns a text takes. A character that the current locale
- * does not know takes one. */
-static size_t
-screen_width(struct bk_bytes text)
+size_t
+bk_screen_fit(struct bk_bytes *text, size_t columns)
 {
+	static _Thread_local locale_t utf8;
+	locale_t previous;
 	size_t width = 0;
 
-	for (size_t i = 0; i < text.len; i++) {
+	/* If the locale is missing, uselocale() changes nothing. */
+	if (utf8 == (locale_t)0)
+		utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	previous = uselocale(utf8);
+	for (size_t i = 0; i < text->len; i++) {
 		mbstate_t state = {0};
 		wchar_t c = L'?';
+		size_t n;
 
-		if ((text.data[i] & 0xc0) == 0x80)
+		if ((text->data[i] & 0xc0) == 0x80)
 			continue;
-		(void)mbrtowc(&c, (const char *)text.data + i, text.len - i,
+		(void)mbrtowc(&c, (const char *)text->data + i, text->len - i,
 		    &state);
-		width += wcwidth(c) >= 0 ? (size_t)wcwidth(c) : 1;
+		n = wcwidth(c) >= 0 ? (size_t)wcwidth(c) : 1;
+		if (n > columns - width)
+			text->len = i;
+		else
+			width += n;
 	}
+	(void)uselocale(previous);
 	return (width);
 }
 
@@ -41,13 +51,15 @@ lay_out(struct bk_bytes lines, size_t widths[COLUMNS_MAX], bool prints)
 
 	for (size_t i = 0; i < lines.len; i++) {
 		bool is_last = lines.data[i] == '\n';
+		struct bk_bytes text;
 		size_t width;
 
 		if (!is_last && lines.data[i] != '\t')
 			continue;
 		(void)bk_put_printable(&cell,
 		    (struct bk_bytes){lines.data + start, i - start});
-		width = is_last ? 0 : screen_width(bk_buf_content(&cell));
+		text = bk_buf_content(&cell);
+		width = is_last ? 0 : bk_screen_fit(&text, SIZE_MAX);
 		widths[column] = MAX(widths[column], width);
 		if (prints && bk_buf_len(&cell) > 0)
 			(void)fwrite(bk_buf_head(&cell), 1, bk_buf_len(&cell),
@@ -67,16 +79,10 @@ lay_out(struct bk_bytes lines, size_t widths[COLUMNS_MAX], bool prints)
 static void
 print_aligned(struct bk_bytes lines)
 {
-	/* If the locale is missing, uselocale() changes nothing. */
-	locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
-	locale_t previous = uselocale(utf8);
 	size_t widths[COLUMNS_MAX] = {0};
 
 	lay_out(lines, widths, false);
 	lay_out(lines, widths, true);
-	(void)uselocale(previous);
-	if (utf8 != (locale_t)0)
-		freelocale(utf8);
 }
 
 void

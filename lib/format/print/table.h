@@ -15,5 +15,8 @@
 void bk_table_print(struct bk_buf *lines);
 /* Append `text` with its control characters escaped, and then the separator `end`. */
 void bk_table_put(struct bk_buf *lines, const char *text, char end);
+/* Shorten a printable UTF-8 text to at most `columns` screen columns, and return how many
+ * it then takes. An unknown character takes one. */
+size_t bk_screen_fit(struct bk_bytes *text, size_t columns);
 
 #endif

@@ -40,7 +40,7 @@ bk_regex_copy(const struct bk_regex *r)
 	    .lenient = r->lenient,
 	    .is_copy = true,
 	    .is_direct = r->is_direct,
-	    .match = pcre2_match_data_create(1, NULL),
+	    .match = pcre2_match_data_create_from_pattern(r->code, NULL),
 	    .context = pcre2_match_context_create(NULL),
 	    .stack = pcre2_jit_stack_create(STACK_FIRST, STACK_MAX, NULL)};
 	if (copy->match == NULL || copy->context == NULL) {
@@ -143,6 +143,38 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 	span = pcre2_get_ovector_pointer(r->match);
 	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
 	return (1);
+}
+
+bool
+bk_regex_has_group(const struct bk_regex *r, const char *name)
+{
+	return (pcre2_substring_number_from_name(r->code, (PCRE2_SPTR)name) !=
+	    PCRE2_ERROR_NOSUBSTRING);
+}
+
+bool
+bk_regex_group(const struct bk_regex *r, struct bk_bytes text, const char *name,
+    struct bk_bytes *value)
+{
+	const size_t *spans = pcre2_get_ovector_pointer(r->match);
+	PCRE2_SPTR first, last;
+	int size = pcre2_substring_nametable_scan(r->code, (PCRE2_SPTR)name,
+	    &first, &last);
+	size_t len;
+
+	for (ptrdiff_t at = size > 0 ? last - first : -1; at >= 0; at -= size) {
+		/* An item of the table begins with the number of its group. */
+		uint32_t group = bk_be16_get(first + at);
+
+		if (pcre2_substring_length_bynumber(r->match, group, &len) ==
+		    0) {
+			*value = (struct bk_bytes){text.data +
+				spans[(size_t)2 * group],
+			    len};
+			return (true);
+		}
+	}
+	return (false);
 }
 
 static bool

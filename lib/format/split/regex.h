@@ -28,6 +28,11 @@ void bk_regex_free(struct bk_regex *r);
  * 0 if there is none, or -1 if the search failed, for example at a limit of PCRE2. */
 int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match);
+bool bk_regex_has_group(const struct bk_regex *r, const char *name);
+/* After bk_regex_find() has matched `text`, return whether the named group took part, and
+ * set *value to its text. Of several groups with that name, the last one counts. */
+bool bk_regex_group(const struct bk_regex *r, struct bk_bytes text,
+    const char *name, struct bk_bytes *value);
 /* Return whether a match may begin at the offset `at`. */
 typedef bool bk_regex_start_fn(struct bk_bytes text, size_t at);
 /* Search for the matches that may_begin() accepts, and set marks[i] for each byte i in them.

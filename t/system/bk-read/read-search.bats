@@ -154,7 +154,8 @@ random_lines() {
 	[ "$(xargs <reader.out)" = 'x-2 x-3' ]
 }
 
-@test "a search does not change the order of --merge" {
+# bats test_tags=quick
+@test "a merged search prints its matches in time order" {
 	add a 10 x-1
 	add a 40 y
 	add a 20 x-2
@@ -162,8 +163,16 @@ random_lines() {
 	add b 50 x-4
 	add c 15 y
 	prints 'x-1 y x-3 y y x-2 x-4' --merge a b c
-	prints 'x-1 x-3 x-2 x-4' --merge --find x a b c
-	prints 'x-1 x-3 x-2 x-4' --merge --find x -n 2 a b c
+	for _ in scanned indexed; do
+		for option in --find=x --grep=x --omit=y; do
+			for other in '' -n2 -f --cursor=cursor; do
+				prints 'x-1 x-2 x-3 x-4' --merge $option $other a b c
+			done
+			rm cursor
+		done
+		prints 'x-1 x-2' --merge --find x -c 2 a b c
+		bk-ledger index -q a b c
+	done
 }
 
 @test "a search reports a missing ledger unless it starts after it" {
@@ -231,6 +240,7 @@ random_lines() {
 	slowly='| { read -r line; sleep 0.6; wc -l; }'
 	[[ $(on_terminal "bk-read --find x log $slowly") == *'run: bk-ledger index log'* ]]
 	[[ $(on_terminal "bk-read --find x -c 600 log $slowly") == *'run: bk-ledger index log'* ]]
+	[[ $(on_terminal "bk-read --find x --grep '(?<k>x)' --where k=x log $slowly") == *'make --find faster'* ]]
 	# The time of all logs counts.
 	printf 'z %10000s\n' {1..700} | bk-add first
 	[[ $(on_terminal "bk-read --find z --match '*' $slowly") == *"index --match '*'"* ]]

@@ -381,6 +381,19 @@ process; use --shared in every process to share it, or --force to take it over" 
 	[[ $output != *literally* ]]
 }
 
+# bats test_tags=quick
+@test "--where refuses a comparison, and keeps the stored filter" {
+	minimal_region
+	sub -s x --where k=v -c 0 t
+	hub-pub -H k=v -m kept t
+	for header in 'status>=500' 'status <= 500' 'level!=debug'; do
+		run -64 sub -y -s x --where "$header" -c 0 t
+		[[ $output = *'NAME may not end in <, > or !'* ]]
+	done
+	[ "$(sub -s x -c 1 t | cat)" = kept ]
+	sub -s y --where 'a>b=<c>' --where 'd=e!=f' -c 0 t
+}
+
 @test "--where delivers only messages that have all the given headers" {
 	minimal_region
 	sub -s x --where type=a --where n=1 -c 0 t

@@ -129,10 +129,55 @@ all_lines() {
 	[ "$(bk-read --match 'docker.*' -o '%T{iso}\n' | uniq)" = 2025-03-09T14:05:07.250Z ]
 }
 
-@test "Count matching entries: a stack trace counts once" {
-	{ trace 1 ERROR; trace 2 INFO; trace 3 ERROR; } >app.log
-	for host in one two; do bk-ship --host $host 'app.%h' app.log; done
-	[ "$(follow)" = $((2 * $(grep -c 'Z ERROR' app.log))) ]
+# request MINUTE STATUS PATH ID: prints an access line that ends with a request's id.
+request() {
+	printf '::1 - - [01/Mar/2025:14:%s:00 +0000] "GET %s HTTP/1.1" %s 502 "-" "-" request_id=%s\n' \
+	    "$1" "$3" "$2" "$4"
+}
+
+@test "Investigate an incident: the errors are counted, and their requests are found" {
+	export TZ=UTC FAKETIME_DONT_FAKE_MONOTONIC=1
+	{ request 19 200 / a && request 20 502 /pay b && request 26 500 /pay c; } |
+	    bk-add -q --line-time web.1
+	{ request 20 503 '/?q' d && request 21 404 /pay e; } | bk-add --line-time web.2
+	echo '2025-03-01T14:20:02Z request b failed' | tee later | bk-add --line-time app.1
+	printf '2025-03-01T14:20:01Z request %s failed\n' c d | bk-add --line-time app.2
+	recipe 1 >script
+	with_clock '2025-03-01 14:30:30' bash -e script >counts
+	[ "$(grep -c ^2025 counts)" = 61 ]
+	diff - <(grep -v $'\t0$' counts | tr '\t' ' ') <<-'END'
+		2025-03-01T14:20:00+00:00 2
+		2025-03-01T14:26:00+00:00 1
+		2 web.1 /pay
+		1 web.2 /
+	END
+	request 22 500 /pay - | bk-add -q --line-time web.2
+	echo '2025-03-01T14:20:03Z request - succeeded' | bk-add -q --line-time app.1
+	recipe 2 >script
+	[ "$(with_clock '2025-03-01 14:30:30' bash -e script | cut -d ' ' -f 3 | xargs)" = 'd b' ]
+}
+
+# cron_mail: prints what the jobs of the recipe's crontab print, when run as cron runs them.
+cron_mail() {
+	local variables
+	mapfile -t variables < <(recipe | grep '^[A-Z]*=' | grep -v ^PATH)
+	recipe | sed -n 's/^\*\/5 \* \* \* \* *//p' >script
+	env "${variables[@]}" sh script 2>&1
+}
+
+@test "Alert on errors or silence: cron mails only beyond the threshold, and when the log is silent" {
+	recipe >lines
+	crontab -n lines
+	run -1 grep % lines
+	printf '%s status=500\n' "$(date -d '16 minutes ago' -Is)"{,,} | bk-add -q --line-time web
+	[ "$(cron_mail)" = 'web is silent' ]
+	{ seq -f 'n=%g status=502' 100 && seq -f 'n=%g status=200 bytes=502' 9; } | bk-add web
+	prints_nothing cron_mail
+	seq -f 'n=%g status=500' 101 | bk-add web
+	[ "$(cron_mail)" = '101 errors' ]
+	prints_nothing cron_mail
+	bk-ledger delete -y web
+	[[ $(cron_mail) = *'web: '* ]]
 }
 
 @test "Newest entries of all hosts: twenty whole entries are printed in time order" {
@@ -151,24 +196,6 @@ all_lines() {
 	recipe | sed '1s/-n 20/--since 2025-02-01/' | bash -e | cmp - expected
 }
 
-@test "Select JSON fields: other lines neither end nor disturb the output" {
-	cat >app.log <<-'END'
-		Starting {
-		{"time":"2025-03-09T14:00:00Z","level":"error","msg":"one","pid":7}
-		java.lang.NullPointerException
-		  at Cart
-		42
-		["error"]
-		{"time":"2025-03-09T14:00:01Z","level":"info","msg":"error"}
-		{"time":"2025-03-09T14:00:02Z","level":"err
-		{"time":"2025-03-09T14:00:03Z","level":"error","msg":"two\nlines"}
-	END
-	bk-ship app app.log
-	run -0 follow
-	[ "$output" = '{"time":"2025-03-09T14:00:00Z","msg":"one"}
-{"time":"2025-03-09T14:00:03Z","msg":"two\nlines"}' ]
-}
-
 @test "Remove a logged secret: no log has it, the rest is kept, and it is not shipped again" {
 	rotated_files app.log
 	all_lines app.log >clean
@@ -178,7 +205,7 @@ all_lines() {
 	bk-add -m harmless other
 	bk-ledger index app
 	[ "$(bk-ledger logs -o %i app)" -gt 0 ]
-	[ "$(follow 1)" = app ]
+	[ "$(follow 1)" = $'1\tapp' ]
 	follow 2
 	follow 2
 	trace 7 new | tee new >>app.log

@@ -200,16 +200,6 @@ follow() {
 	[ "$(zcat yesterday.json.gz | jq -r .payload)" = 'day 14' ]
 }
 
-@test "Count errors per hour: the errors since Monday are counted in local time" {
-	export XDG_STATE_HOME=$dir/state TZ=CET-1 FAKETIME_DONT_FAKE_MONOTONIC=1
-	bk-add -q -m started setup
-	for time in '14 23:59' '15 00:00' '15 00:59' '16 02:10'; do
-		printf '%s\n' 'ERROR one' 'INFO two' | with_clock "2020-06-$time:00" bk-add app
-	done
-	recipe >script
-	[ "$(with_clock '2020-06-17 12:00:00' bash -e script | xargs)" = '2 Mon 00:00 1 Tue 02:00' ]
-}
-
 @test "runit: output is stored directly and through svlogd" {
 	mkdir -p web/log files
 	stand_in serve 'echo served' 'exec sleep 600'

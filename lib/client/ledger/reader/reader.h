@@ -70,6 +70,8 @@ int64_t bk_encrypted_for(const struct bk_ledger_meta *m, int64_t ledger_id);
 enum bk_match {
 	BK_MATCH,        /* Without a search, every entry has this result. */
 	BK_MATCH_FAILED, /* The test could not decide. */
+	/* The entry does not match, but is delivered with its payload for a warning. */
+	BK_MATCH_NOTED,
 	/* This entry does not match, and neither do those that were omitted before it. Its
 	 * payload may be missing, and its time is the highest of them all. */
 	BK_NO_MATCH,

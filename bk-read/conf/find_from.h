@@ -1,0 +1,11 @@
+/* find_from.h - reads the files of --find-from. */
+#ifndef READ_FIND_FROM_H
+#define READ_FIND_FROM_H
+
+#include "config/opt/opt.h"
+
+/* Returns the lines of the files that are not blank; "-" is standard input. They stay
+ * valid until the process ends. Exits if a file cannot be read or is not text. */
+struct bk_opt_list find_from_read(struct bk_opt_list paths);
+
+#endif

@@ -1,0 +1,200 @@
+/* condition.c - parses a condition of --where, and applies it to a value. */
+#include "bk-read/fields/condition.h"
+
+#include "bk-read/match/literal.h"
+#include "bk-read/match/words.h"
+#include "config/opt/opt.h"
+#include "format/json_scan.h"
+
+#include <stdlib.h>
+
+#define BLANKS " \t"
+
+enum { LESS = 1, EQUAL = 2, GREATER = 4, UNEQUAL = LESS | GREATER };
+
+/* The first match wins, so "<=" must precede "<". A sign with a `correction` is refused. */
+static const struct sign {
+	const char *text;
+	enum comparison kind;
+	unsigned accepts;
+	const char *correction;
+} signs[] = {
+    {"==", .correction = "="},
+    {"=~", .correction = "~"},
+    {"!==", .correction = "!="},
+    {"!=~", .correction = "!~"},
+    {"=", COMPARES_TEXT, .accepts = EQUAL},
+    {"!=", COMPARES_TEXT, .accepts = UNEQUAL},
+    {"~", COMPARES_PATTERN, .accepts = EQUAL},
+    {"!~", COMPARES_PATTERN, .accepts = UNEQUAL},
+    {"<=", COMPARES_NUMBER, .accepts = LESS | EQUAL},
+    {"<", COMPARES_NUMBER, .accepts = LESS},
+    {">=", COMPARES_NUMBER, .accepts = GREATER | EQUAL},
+    {">", COMPARES_NUMBER, .accepts = GREATER},
+};
+
+/* Returns the first operator of a condition, and its offset in *at. */
+static const struct sign *
+find_sign(const char *text, size_t *at)
+{
+	for (*at = 0; text[*at] != '\0'; ++*at)
+		for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
+			if (strncmp(text + *at, signs[i].text,
+				strlen(signs[i].text)) == 0)
+				return (&signs[i]);
+	bk_opt_invalid("where", text,
+	    "has no operator; expected KEY=VALUE, or one of != < <= > >= ~ !~");
+}
+
+static struct bk_bytes
+trim(const char *text, size_t len)
+{
+	size_t start = strspn(text, BLANKS);
+
+	while (len > start && strchr(BLANKS, text[len - 1]) != NULL)
+		len--;
+	return ((struct bk_bytes){(const uint8_t *)text + start, len - start});
+}
+
+/* In a pattern, only \\ is decoded. PCRE2 reads the other escapes, and its \b is a word
+ * boundary. */
+static size_t
+unescape_pattern(struct bk_bytes text, uint8_t *out)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < text.len; i++) {
+		out[n++] = text.data[i];
+		i += text.data[i] == '\\' && text.data[i + 1] == '\\';
+	}
+	return (n);
+}
+
+static bool
+set_value(struct condition *c, const char *text)
+{
+	struct bk_bytes value = trim(text, strlen(text));
+	const uint8_t *end = value.data + value.len;
+	uint8_t *out = calloc(value.len + 1, 1);
+
+	if (out == NULL)
+		return (false);
+	c->value.data = out;
+	if (*value.data != '"') {
+		memcpy(out, value.data, value.len);
+		c->value.len = value.len;
+		return (true);
+	}
+	if (bk_json_string_end(value.data, end) != end - 1)
+		bk_opt_invalid("where", c->text,
+		    "has a value that does not end with its closing quote; inside quotes, write a quote as \\\"");
+	value = bk_json_unquote(value);
+	if (c->kind == COMPARES_PATTERN)
+		c->value.len = unescape_pattern(value, out);
+	else
+		c->value.len = bk_json_unescape(value, out);
+	return (true);
+}
+
+/* Returns whether the text after an "=" shows that >= or <= was written backwards. */
+static bool
+is_reversed_comparison(const char *value)
+{
+	struct bk_bytes rest;
+	struct number number;
+
+	if (*value != '<' && *value != '>')
+		return (false);
+	rest = trim(value + 1, strlen(value + 1));
+	if (rest.len > 2 && rest.data[0] == '"' &&
+	    rest.data[rest.len - 1] == '"')
+		rest = bk_json_unquote(rest);
+	return (rest.len > 0 && number_parse(rest, &number));
+}
+
+bool
+condition_init(struct condition *c, const char *text, bool ignore_case)
+{
+	size_t at;
+	const struct sign *sign = find_sign(text, &at);
+	struct bk_bytes key = trim(text, at);
+	const char *value = text + at + strlen(sign->text);
+
+	if (key.len == 0)
+		bk_opt_invalid("where", text, "has no key before its operator");
+	if (sign->correction != NULL)
+		bk_usage(
+		    "option --where: '%s': the operator is %s, not %s; write '%.*s%s%s'",
+		    text, sign->correction, sign->text, (int)at, text,
+		    sign->correction, value);
+	if (text[at] == '=' && is_reversed_comparison(value))
+		bk_usage(
+		    "option --where: '%s': the operator is %c=, not =%c; write '%.*s%c=%s', or put a text in double quotes",
+		    text, *value, *value, (int)at, text, *value, value + 1);
+	*c = (struct condition){text, strndup((const char *)key.data, key.len),
+	    sign->kind, sign->accepts, .ignore_case = ignore_case};
+	if (c->key == NULL || !set_value(c, value))
+		return (false);
+	value = (const char *)c->value.data;
+	if (c->kind == COMPARES_NUMBER && !number_parse(c->value, &c->number))
+		bk_usage(
+		    "option --where: '%s': %s needs a number on its right, such as 500 or 0.25",
+		    text, sign->text);
+	if (c->kind == COMPARES_PATTERN)
+		expression_init(&c->expression, "where", value, ignore_case);
+	else if (ignore_case && strlen(value) == c->value.len &&
+	    expression_is_unicode(value))
+		return (words_fold(&c->expression, value));
+	return (true);
+}
+
+void
+condition_fini(struct condition *c)
+{
+	expression_fini(&c->expression);
+	free((void *)c->value.data);
+	free(c->key);
+}
+
+bool
+condition_is_equality(const struct condition *c)
+{
+	return (c->kind == COMPARES_TEXT && c->accepts == EQUAL);
+}
+
+static bool
+is_same_text(struct condition *c, struct bk_bytes value)
+{
+	struct bk_regex *folded = c->expression.forms[FORM_MAIN];
+	struct bk_bytes match;
+
+	if (folded != NULL)
+		return (bk_regex_find(folded, value, 0, &match) == 1 &&
+		    match.len == value.len);
+	if (!c->ignore_case || value.len != c->value.len || value.len == 0)
+		return (bk_bytes_equal(value, c->value));
+	return (literal_find(value, c->value, true) == 0);
+}
+
+enum bk_match
+condition_test(struct condition *c, struct bk_bytes value, const char **failure)
+{
+	struct number number;
+	unsigned outcome;
+	int order, found;
+
+	if (c->kind == COMPARES_NUMBER) {
+		if (!number_parse(value, &number))
+			return (BK_MATCH_NOTED);
+		order = number_compare(&number, &c->number);
+		outcome = order < 0 ? LESS : order > 0 ? GREATER : EQUAL;
+	} else {
+		found = c->kind == COMPARES_TEXT ?
+		    is_same_text(c, value) :
+		    expression_test(&c->expression, value, failure);
+		if (found < 0)
+			return (BK_MATCH_FAILED);
+		outcome = found ? EQUAL : UNEQUAL;
+	}
+	return ((outcome & c->accepts) != 0 ? BK_MATCH : BK_NO_MATCH);
+}

@@ -1,0 +1,39 @@
+/* fields.h - finds the values of some keys in an entry; bk-query(7) has the rules. */
+#ifndef READ_FIELDS_H
+#define READ_FIELDS_H
+
+#include "config/opt/opt.h"
+#include "format/format.h"
+
+/* The options on which the fields of an entry depend. */
+struct field_options {
+	struct bk_opt_list grep;
+	bool ignore_case, journal;
+};
+
+/* Only one thread at a time may use this state. */
+struct fields;
+
+/* Returns NULL when out of memory. The options and the keys' texts are not copied. */
+struct fields *fields_new(const struct field_options *o,
+    const char *const *keys, size_t n);
+/* Like fields_new(), for the keys of a format's %{KEY}, of which there must be at least one. */
+struct fields *fields_of_format(const struct field_options *o,
+    const struct bk_format *format);
+void fields_free(struct fields *f); /* Accepts NULL. */
+
+/* Returns the value of each key, with NULL data if it is absent. The values are valid until
+ * the next call. After a failure, returns NULL with the reason in *failure. If `failure` is
+ * NULL, an expression that cannot search the entry just sets no key, so that only a lack of
+ * memory is a failure. */
+const struct bk_bytes *fields_read(struct fields *f, struct bk_bytes payload,
+    const char **failure);
+/* Returns whether the key with this index is also the name of a group of --grep. */
+bool fields_is_group(const struct fields *f, size_t key);
+
+typedef void fields_key_fn(void *arg, struct bk_bytes key);
+/* Makes fields_read() call `fn` for each key that it scans. If an entry lacks a wanted key,
+ * these are all its top-level keys. */
+void fields_watch(struct fields *f, fields_key_fn *fn, void *arg);
+
+#endif

@@ -1,0 +1,79 @@
+/* envelope.c - removes the envelopes of CRI and Docker, and the CR of CRLF. */
+#include "bk-read/match/envelope.h"
+
+#include "base/text/prefix.h"
+#include "format/json_scan.h"
+#include "format/split/container_line.h"
+
+#define DOCKER_START "{\"log\":"
+
+void
+envelope_fini(struct envelope *e)
+{
+	bk_buf_fini(&e->unwrapped);
+	bk_buf_fini(&e->without_crs);
+}
+
+/* Checks cheaply for CRI's time, NULs left by a power failure, or Docker's first key. */
+static inline bool
+may_have_envelope(struct bk_bytes payload)
+{
+	size_t date_len = strlen("2026-03-09");
+
+	return ((payload.len > date_len && payload.data[date_len] == 'T') ||
+	    *payload.data == '\0' || bk_begins_with(payload, DOCKER_START));
+}
+
+struct bk_bytes
+envelope_remove(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
+{
+	struct bk_bytes rest = payload;
+	struct bk_container_line line;
+	uint8_t *start, *to, stream;
+
+	if (payload.len == 0)
+		return (bk_text_bytes(""));
+	if (!may_have_envelope(payload))
+		return (payload);
+	e->times.is_quiet = true;
+	line = bk_container_line_locate(take_line(&rest), &e->times);
+	if (line.stream == 0)
+		return (payload);
+	if ((start = to = bk_buf_reserve(&e->unwrapped, payload.len)) == NULL) {
+		*lacks_memory = true;
+		return (payload);
+	}
+	for (stream = line.stream;;
+	     line = bk_container_line_locate(take_line(&rest), &e->times)) {
+		if (line.stream == stream || line.stream == 0) {
+			to = line.is_escaped ?
+			    to + bk_json_unescape(line.text, to) :
+			    mempcpy(to, line.text.data, line.text.len);
+			if (!line.is_partial && rest.len > 0)
+				*to++ = '\n';
+		}
+		if (rest.len == 0)
+			return ((struct bk_bytes){start, (size_t)(to - start)});
+	}
+}
+
+struct bk_bytes
+envelope_remove_crs(struct envelope *e, struct bk_bytes text,
+    bool *lacks_memory)
+{
+	uint8_t *start, *to;
+
+	if (memmem(text.data, text.len, "\r\n", 2) == NULL)
+		return (without_cr(text));
+	if ((start = to = bk_buf_reserve(&e->without_crs, text.len)) == NULL) {
+		*lacks_memory = true;
+		return (text);
+	}
+	for (size_t i = 0; i < text.len; i++) {
+		bool ends_line = i + 1 == text.len || text.data[i + 1] == '\n';
+
+		if (text.data[i] != '\r' || !ends_line)
+			*to++ = text.data[i];
+	}
+	return ((struct bk_bytes){start, (size_t)(to - start)});
+}

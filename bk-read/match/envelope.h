@@ -1,0 +1,46 @@
+/* envelope.h - recovers the text that a program wrote from the way in which it was logged. */
+#ifndef READ_ENVELOPE_H
+#define READ_ENVELOPE_H
+
+#include "format/time/time_syntax.h"
+
+/* The memory for the results. To initialize the struct, zero it. */
+struct envelope {
+	struct bk_buf unwrapped, without_crs;
+	struct bk_time_context times;
+};
+
+void envelope_fini(struct envelope *e);
+
+/* The results of these two functions are valid until their next call. When out of memory,
+ * they set *lacks_memory and return the argument. */
+
+/* Returns what a container wrote to the stream of the entry's first line, or the payload if
+ * that line has no envelope. Partial lines are joined. */
+struct bk_bytes envelope_remove(struct envelope *e, struct bk_bytes payload,
+    bool *lacks_memory);
+/* Returns the text without the CR at the end of each line. */
+struct bk_bytes envelope_remove_crs(struct envelope *e, struct bk_bytes text,
+    bool *lacks_memory);
+
+static inline struct bk_bytes
+without_cr(struct bk_bytes text)
+{
+	text.len -= text.len > 0 && text.data[text.len - 1] == '\r';
+	return (text);
+}
+
+/* Removes the first line from *rest. */
+static inline struct bk_bytes
+take_line(struct bk_bytes *rest)
+{
+	const uint8_t *newline = memchr(rest->data, '\n', rest->len);
+	struct bk_bytes line = {rest->data,
+	    newline != NULL ? (size_t)(newline - rest->data) : rest->len};
+
+	rest->data += line.len + (newline != NULL);
+	rest->len -= line.len + (newline != NULL);
+	return (line);
+}
+
+#endif

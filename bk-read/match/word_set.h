@@ -1,0 +1,20 @@
+/* word_set.h - searches for many texts in one pass, by the rules of words.h. */
+#ifndef READ_WORD_SET_H
+#define READ_WORD_SET_H
+
+#include "base/buf.h"
+
+#define WORD_SET_TEXT_MAX 256
+
+/* Several threads may use a set at once. */
+struct word_set;
+
+/* Each text must have 1 to WORD_SET_TEXT_MAX bytes. Only the case of ASCII letters can be
+ * ignored. Returns NULL when out of memory. */
+struct word_set *word_set_new(const struct bk_bytes *texts, size_t n,
+    bool ignore_case);
+void word_set_free(struct word_set *s); /* Accepts NULL. */
+/* Returns whether the payload has any of the texts as whole words. */
+bool word_set_matches(const struct word_set *s, struct bk_bytes payload);
+
+#endif

@@ -1,0 +1,68 @@
+/* escaper.c - replaces the end of a buffer with its escaped form. */
+#include "bk-read/print/escaper.h"
+
+#include "base/text/printable.h"
+#include "format/format.h"
+
+static bool
+is_plain(struct bk_bytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (text.data[i] < ' ' || text.data[i] > '~' ||
+		    text.data[i] == '\\')
+			return (false);
+	return (true);
+}
+
+/* Escapes the control characters other than tabs. */
+static int
+put_literal(struct bk_buf *out, struct bk_bytes text)
+{
+	const uint8_t *tab;
+
+	while ((tab = memchr(text.data, '\t', text.len)) != NULL) {
+		size_t len = (size_t)(tab - text.data);
+
+		if (bk_put_printable(out, (struct bk_bytes){text.data, len}) ==
+			-1 ||
+		    bk_buf_put_u8(out, '\t') == -1)
+			return (-1);
+		text = (struct bk_bytes){tab + 1, text.len - len - 1};
+	}
+	return (bk_put_printable(out, text));
+}
+
+int
+escaper_rewrite(struct escaper *e, char letter, struct bk_buf *out, size_t len)
+{
+	struct bk_bytes part = {out->data + out->end - len, len};
+
+	e->ends_line = part.data[len - 1] == '\n';
+	if ((e->scope != ESCAPES_ROW && letter != '{') || is_plain(part))
+		return (0);
+	e->part.end = 0;
+	if (bk_buf_put(&e->part, part.data, len) == -1)
+		return (-1);
+	part = bk_buf_content(&e->part);
+	out->end -= len;
+	if (letter == '\0')
+		return (put_literal(out, part));
+	/* In 8-bit encodings, the bytes from 0x80 to 0x9f are control characters. */
+	if (e->scope == ESCAPES_ROW || !bk_utf8_valid(part))
+		return (bk_put_escaped(out, part));
+	return (bk_put_printable(out, part));
+}
+
+void
+escaper_end_row(struct escaper *e, struct bk_buf *out)
+{
+	if (e->ends_line)
+		out->end -= strlen("\\n");
+	e->ends_line = false;
+}
+
+void
+escaper_fini(struct escaper *e)
+{
+	bk_buf_fini(&e->part);
+}

@@ -1,0 +1,196 @@
+/* tally.c - keeps the counts of --tally within its limits, and orders the rows. */
+#include "bk-read/print/tally.h"
+
+#include "base/log/log.h"
+#include "bk-read/print/intervals.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sysexits.h>
+#include <time.h>
+
+#define INTERVALS_MAX 1000000
+#define MEMORY_MAX_MIB 512
+/* Times are clamped to this distance from 1970, so that no calculation overflows. */
+#define TIME_MAX (INT64_C(1) << 55)
+#define TOO_MANY_INTERVALS \
+	"--tally allows at most %d intervals; use a longer --every, or a shorter period with --since and --until"
+
+static bool
+has_too_many_intervals(const struct tally *t)
+{
+	return (t->from < t->to &&
+	    (t->to - t->from - 1) / t->run->o->every >= INTERVALS_MAX);
+}
+
+void
+tally_init(struct tally *t, struct run *run)
+{
+	const struct options *o = run->o;
+	int64_t open_end = o->since != INT64_MIN ? o->began : INT64_MIN;
+
+	*t = (struct tally){.run = run,
+	    .from = o->since != INT64_MIN ? o->since : INT64_MAX,
+	    .to = o->until != INT64_MAX ? o->until : open_end};
+	tzset();
+	if (o->every > 0 && has_too_many_intervals(t))
+		bk_usage(TOO_MANY_INTERVALS, INTERVALS_MAX);
+}
+
+void
+tally_fini(struct tally *t)
+{
+	string_table_fini(&t->counts);
+	bk_buf_fini(&t->key);
+}
+
+static void
+fail(struct tally *t, int status)
+{
+	t->has_failed = true;
+	run_record_status(t->run, status);
+	run_stop(t->run);
+}
+
+/* Makes the interval of this time the current one. */
+static void
+enter_interval(struct tally *t, int64_t ms)
+{
+	const struct options *o = t->run->o;
+
+	ms = MAX(MIN(ms, TIME_MAX), -TIME_MAX);
+	t->start = interval_start(ms, o->every);
+	t->end = interval_end(ms, o->every);
+	/* A saved cursor can select entries before --since. */
+	t->from = MIN(t->from, ms);
+	if (!o->by_time)
+		t->to = MAX(t->to, ms + 1);
+	if (has_too_many_intervals(t)) {
+		bk_log(BK_LOG_ERROR, TOO_MANY_INTERVALS, INTERVALS_MAX);
+		fail(t, EX_DATAERR);
+	}
+}
+
+/* Counts the value in t->key, which begins with space for the interval. */
+static void
+count_key(struct tally *t)
+{
+	struct bk_bytes key = bk_buf_content(&t->key);
+
+	memcpy(t->key.data, &t->start, sizeof(t->start));
+	if (key.len > sizeof(t->start) && key.data[key.len - 1] == '\n')
+		key.len--;
+	if (t->last != NULL &&
+	    bk_bytes_equal(string_of(&t->counts, t->last), key)) {
+		t->last->count++;
+	} else if ((t->last = string_table_add(&t->counts, key)) == NULL) {
+		fail(t, bk_runtime_fail(BK_ENOMEM, "%s", "--tally"));
+	} else if (t->last->count++ == 0 &&
+	    string_table_size(&t->counts) > (size_t)MEMORY_MAX_MIB << 20) {
+		bk_log(BK_LOG_ERROR,
+		    "--tally allows at most %d MiB of distinct values, which %zu values exceed; select fewer entries, or print less with -o",
+		    MEMORY_MAX_MIB, t->counts.n);
+		fail(t, EX_DATAERR);
+	}
+}
+
+bool
+tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
+    int64_t ledger_id, const char *name, int64_t lac)
+{
+	bool has_intervals = t->run->o->every > 0;
+	int result = -1;
+
+	t->key.end = 0;
+	if (bk_buf_put_u64(&t->key, 0) == 0)
+		result = output_render(out, e, ledger_id, name, lac, &t->key);
+	if (result == -1)
+		fail(t, bk_runtime_fail(BK_ENOMEM, "%s", "--tally"));
+	if (result != 1)
+		return (false);
+	if (has_intervals && e->time_ms == BK_TIME_UNKNOWN) {
+		t->untimed++;
+		return (true);
+	}
+	if (has_intervals && (e->time_ms < t->start || e->time_ms >= t->end))
+		enter_interval(t, e->time_ms);
+	count_key(t);
+	return (true);
+}
+
+static struct tally_row
+row_of(const struct string_table *counts, const struct string_item *item)
+{
+	struct bk_bytes key = string_of(counts, item);
+	struct tally_row row = {.count = item->count};
+
+	assert(key.len >= sizeof(row.start));
+	memcpy(&row.start, key.data, sizeof(row.start));
+	row.value = (struct bk_bytes){key.data + sizeof(row.start),
+	    key.len - sizeof(row.start)};
+	return (row);
+}
+
+/* Orders rows by time, then by descending count, and then by value. */
+static int
+compare_items(const void *first, const void *second, void *counts)
+{
+	struct tally_row a = row_of(counts, first), b = row_of(counts, second);
+	int order;
+
+	if (a.start != b.start)
+		return (a.start < b.start ? -1 : 1);
+	if (a.count != b.count)
+		return (a.count > b.count ? -1 : 1);
+	order =
+	    memcmp(a.value.data, b.value.data, MIN(a.value.len, b.value.len));
+	return (order != 0 ?
+		order :
+		(a.value.len > b.value.len) - (a.value.len < b.value.len));
+}
+
+bool
+tally_finish(struct tally *t)
+{
+	if (t->has_failed)
+		return (false);
+	if (t->untimed > 0)
+		bk_log(BK_LOG_WARNING,
+		    "--every leaves out the selected entries that have no timestamp: %" PRId64,
+		    t->untimed);
+	if (t->counts.n > 1)
+		qsort_r(t->counts.items, t->counts.n, sizeof(*t->counts.items),
+		    compare_items, &t->counts);
+	return (true);
+}
+
+bool
+tally_visit(const struct tally *t,
+    bool (*visit)(void *arg, const struct tally_row *row), void *arg)
+{
+	const struct options *o = t->run->o;
+	/* The first interval that has no row yet. */
+	int64_t next = o->every > 0 && t->from < t->to ?
+	    interval_start(t->from, o->every) :
+	    INT64_MAX;
+
+	if (t->counts.n == 0 && o->every == 0 && o->printer.format == NULL)
+		return (visit(arg, &(struct tally_row){0}));
+	for (size_t i = 0; i < t->counts.n || next < t->to;) {
+		struct tally_row row = {.start = INT64_MAX};
+
+		if (i < t->counts.n)
+			row = row_of(&t->counts, &t->counts.items[i]);
+		if (next < MIN(row.start, t->to))
+			row = (struct tally_row){.start = next};
+		else
+			i++;
+		if (row.start == next)
+			next = interval_end(next, o->every);
+		if (!visit(arg, &row))
+			return (false);
+	}
+	return (true);
+}

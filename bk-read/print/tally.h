@@ -1,0 +1,41 @@
+/* tally.h - counts entries by interval and by the output of -o. */
+#ifndef READ_TALLY_H
+#define READ_TALLY_H
+
+#include "bk-read/match/string_table.h"
+#include "bk-read/print/output.h"
+#include "bk-read/run/run.h"
+
+struct tally {
+	struct run *run;
+	/* A key is the start of an interval as an int64_t, followed by a value. */
+	struct string_table counts;
+	struct bk_buf key;
+	struct string_item *last; /* The item that was counted last, or NULL. */
+	int64_t start, end;       /* The interval of that item. */
+	/* Empty intervals get rows from the time `from` up to but excluding `to`. */
+	int64_t from, to;
+	int64_t untimed; /* The number of entries that are in no interval. */
+	bool has_failed;
+};
+
+struct tally_row {
+	int64_t start, count; /* `start` is 0 without --every. */
+	struct bk_bytes value;
+};
+
+/* Exits with a usage error if the period has too many intervals. */
+void tally_init(struct tally *t, struct run *run);
+void tally_fini(struct tally *t); /* Accepts a zeroed tally. */
+/* Counts an entry, or returns false if --journal hides it. Stops the run at a limit. */
+bool tally_add(struct tally *t, struct output *out,
+    const struct bk_read_entry *e, int64_t ledger_id, const char *name,
+    int64_t lac);
+/* Ends the counting. Returns false if the result is incomplete because of a limit. */
+bool tally_finish(struct tally *t);
+/* Calls `visit` for each row of a finished tally in order, until it returns false. Returns
+ * whether all calls returned true. */
+bool tally_visit(const struct tally *t,
+    bool (*visit)(void *arg, const struct tally_row *row), void *arg);
+
+#endif

@@ -1,0 +1,210 @@
+"""tally.py SEED: checks random counts of bk-read --tally.
+
+The expected rows come from the records that the lines were made of. The intervals come
+from watching a zone's clock tick, with Python's own reader of the time zone database.
+"""
+
+import json
+import math
+import operator
+import os
+import random
+import subprocess
+import sys
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
+from zoneinfo import ZoneInfo
+
+HOUR, DAY, WEEK = 3600, 86400, 7 * 86400
+# Each zone changes its offset at that time, except for the last two.
+CHANGES = [
+    ("Europe/Berlin", "2025-03-30T01:00"),
+    ("Europe/Berlin", "2025-10-26T01:00"),
+    ("America/St_Johns", "2024-11-03T04:30"),  # The offset is -03:30.
+    ("Pacific/Chatham", "2024-09-28T14:00"),  # The offset is +13:45.
+    ("Australia/Lord_Howe", "2024-04-06T15:00"),  # Half an hour is repeated.
+    ("Australia/Lord_Howe", "2024-10-05T15:30"),
+    ("America/Havana", "2024-11-03T05:00"),  # Midnight occurs twice.
+    ("America/Santiago", "2024-09-08T04:00"),  # Midnight is skipped.
+    ("America/Santiago", "2024-04-07T03:00"),  # The hour before midnight is repeated.
+    ("Antarctica/Troll", "2024-10-27T01:00"),  # Two hours are repeated.
+    ("Pacific/Apia", "2011-12-30T10:00"),  # A whole day is skipped.
+    ("Asia/Kathmandu", "2024-12-31T18:15"),
+    ("UTC", "2024-02-29T00:00"),
+]
+LENGTHS = [10, 60, 420, 900, 1800, HOUR, 2 * HOUR, 5 * HOUR, DAY, 2 * DAY, WEEK]
+PATHS = ["/", "/a", "/a/b", "/A", "/pay", "/é"]
+NOTES = ["", "two words", "tab\there", "line\nbreak", "end\n", "back\\slash", '"quoted"']
+OPERATORS: dict[str, Callable[[int, int], bool]] = {
+    "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
+    "=": operator.eq, "!=": operator.ne}
+QUERIES = 12
+
+Row = tuple[int | None, int, str | None]
+rng = random.Random(sys.argv[1])
+
+
+@dataclass
+class Record:
+    log: str
+    ms: int
+    fields: dict[str, str]
+
+
+def to_line(r: Record) -> str:
+    time = datetime.fromtimestamp(r.ms // 1000, timezone.utc)
+    if r.log.endswith("access"):
+        return (f'::1 - - [{time:%d/%b/%Y:%H:%M:%S %z}] "GET {r.fields["path"]}?q=1 '
+                f'HTTP/1.1" {r.fields["status"]} 502 "-" "curl"\n')
+    fields = {"time": f"{time:%FT%T}.{r.ms % 1000:03}Z", **r.fields}
+    if r.log.endswith("json"):
+        return json.dumps(fields, ensure_ascii=rng.random() < 0.5) + "\n"
+    return " ".join(f"{key}={json.dumps(value, ensure_ascii=False)}"
+                    for key, value in fields.items()) + "\n"
+
+
+def store(name: str, change: int) -> list[Record]:
+    """Stores three logs, whose times cluster around the change and on round minutes."""
+    records = []
+    for log in f"{name}.access", f"{name}.json", f"{name}.logfmt":
+        own = []
+        for _ in range(300):
+            reach = rng.choice([600, 3 * HOUR, 3 * DAY])
+            ms = (change + rng.randint(-reach, reach)) * 1000 + rng.randrange(1000)
+            if rng.random() < 0.3:
+                ms -= ms % 900_000 + rng.randrange(2)
+            fields = {"status": rng.choice(["200", "404", "500", "502"]),
+                      "path": rng.choice(PATHS)}
+            if log.endswith("access"):
+                ms -= ms % 1000
+            elif rng.random() < 0.8:
+                fields["note"] = rng.choice(NOTES)
+            own.append(Record(log, ms, fields))
+        own.sort(key=lambda r: r.ms + rng.randrange(60_000))
+        subprocess.run(["bk-add", "-q", "--line-time", "--roll-size", "10k", log],
+                       input="".join(map(to_line, own)).encode(), check=True)
+        if rng.random() < 0.5:
+            subprocess.run(["bk-ledger", "index", "-q", log], check=True)
+        records += own
+    return records
+
+
+def boundaries(zone: ZoneInfo, length: int, first: int, last: int) -> list[int]:
+    """Returns the seconds at which intervals begin, from before `first` to `last`."""
+    origin = datetime(1970, 1, 5 if length == WEEK else 1)
+    tick = math.gcd(length, 900)
+    starts: list[int] = []
+    previous = None
+    for second in range((first - 2 * length - 3 * HOUR) // tick * tick, last + 1, tick):
+        clock = datetime.fromtimestamp(second, zone).replace(tzinfo=None)
+        number, rest = divmod(clock - origin, timedelta(seconds=length))
+        is_round = not rest and length < DAY
+        if previous is not None and (number != previous or is_round):
+            starts.append(second)
+        previous = number
+    return starts
+
+
+def expect(records: list[Record], value: Callable[[Record], str] | None, zone: ZoneInfo,
+           length: int | None, period: tuple[int, int] | None) -> list[Row]:
+    starts: list[int | None] = [None] * len(records)
+    empty: list[int] = []
+    if length and (period or records):
+        times = [r.ms // 1000 for r in records]
+        first, last = (period[0], period[1] - 1) if period else (min(times), max(times))
+        found = boundaries(zone, length, first, last)
+        starts = [found[bisect_right(found, time) - 1] for time in times]
+        empty = sorted(set(found[bisect_right(found, first) - 1:]) - set(starts))
+    counts = Counter((start, value(r).removesuffix("\n") if value else None)
+                     for start, r in zip(starts, records))
+    rows: list[Row] = [(start, n, text) for (start, text), n in counts.items()]
+    rows += [(start, 0, None) for start in empty]
+    if not rows and not length and not value:
+        return [(None, 0, None)]
+    return sorted(rows, key=lambda row: (row[0], -row[1], (row[2] or "").encode()))
+
+
+def to_object(row: Row, zone: ZoneInfo) -> dict[str, int | str]:
+    start, count, value = row
+    members: dict[str, int | str] = {"count": count}
+    if start is not None:
+        members.update(ts=start * 1000,
+                       time=datetime.fromtimestamp(start, zone).isoformat())
+    return members if value is None else {**members, "value": value}
+
+
+def escape(value: str | None) -> str:
+    escapes = str.maketrans({"\\": r"\\", "\t": r"\t", "\n": r"\n"})
+    return (value or "").translate(escapes)
+
+
+def to_text(row: Row, zone: ZoneInfo, has_values: bool) -> str:
+    members = to_object(row, zone)
+    cells = [members["time"]] if "time" in members else []
+    cells += [row[1]] + [escape(row[2])] * has_values
+    return "\t".join(map(str, cells))
+
+
+def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool:
+    """Checks one random query, and returns whether it has selected an entry."""
+    args = ["bk-read", "--tally", "--match", f"{name}.*"] + ["--merge"] * rng.randrange(2)
+    if rng.random() < 0.6:
+        sign, limit = rng.choice(list(OPERATORS)), rng.choice([404, 500, 502])
+        args += ["--where", f"status{sign}{limit}"]
+        records = [r for r in records if OPERATORS[sign](int(r.fields["status"]), limit)]
+    if rng.random() < 0.3:
+        key, text = rng.choice([("path", rng.choice(PATHS)), ("note", "two words")])
+        args += ["--where", f'{key}="{text}"']
+        records = [r for r in records if r.fields.get(key) == text]
+    length = rng.choice([None, None, HOUR, DAY, *LENGTHS])
+    period = None
+    if length:
+        args += ["--every", f"{length}s"]
+    if rng.random() < 0.5 or (length and length < 900):
+        reach = min(100 * (length or HOUR), 5 * DAY)
+        since, until = change - rng.randint(0, reach), change + rng.randint(1, reach)
+        if rng.random() < 0.3:
+            since, until = since - since % 900, until + -until % 900
+        period = since, until
+        args += ["--since", f"@{since}"]
+        args += rng.choice([["--until", f"@{until}"], ["--for", f"{until - since}s"]])
+        records = [r for r in records if since <= r.ms // 1000 < until]
+    formats: dict[str, Callable[[Record], str]] = {
+        "%n %{path}": lambda r: f"{r.log} {r.fields['path']}",
+        r"%{status}\n": lambda r: r.fields["status"] + "\n",
+        "%{note}": lambda r: r.fields.get("note", "")}
+    form = rng.choice(["", "", *formats])
+    rows = expect(records, formats.get(form), zone, length, period)
+    args += ["-o", form] if form else []
+
+    def run(*more: str) -> list[str]:
+        return subprocess.check_output(
+            [*args, *more], env={**os.environ, "TZ": zone.key}, encoding="utf-8"
+        ).splitlines()
+
+    as_printed = sorted(rows, key=lambda row: (row[0], -row[1], escape(row[2]).encode()))
+    got, want = run(), [to_text(row, zone, bool(form)) for row in as_printed]
+    if got != want:
+        sys.exit(f"FAILED: TZ={zone.key} {args}: {sorted(set(got) ^ set(want))[:9]}")
+    if list(map(json.loads, run("-J"))) != [to_object(row, zone) for row in rows]:
+        sys.exit(f"FAILED: TZ={zone.key} {args}: -J differs")
+    return bool(records)
+
+
+def main() -> None:
+    selected = 0
+    for number, (key, time) in enumerate(CHANGES):
+        change = int(datetime.fromisoformat(f"{time}+00:00").timestamp())
+        zone, name = ZoneInfo(key), f"zone{number}"
+        before, after = (datetime.fromtimestamp(change - i, zone) for i in (1, 0))
+        assert before.utcoffset() != after.utcoffset() or number >= len(CHANGES) - 2, key
+        records = store(name, change)
+        selected += sum(check(name, zone, change, records) for _ in range(QUERIES))
+    assert selected > len(CHANGES) * QUERIES / 2
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,122 @@
+#!/usr/bin/env bats
+# bk-read --find-from.
+# files: in memory
+
+# shellcheck disable=SC2154 # variables of bats and of common.bash
+load ../../lib/shell/common
+load ../../lib/shell/index
+
+setup() {
+	enter_own_folder
+	export LC_ALL=C
+	new_cluster
+	start_bookie b1
+	mkdir -p "$XDG_CONFIG_HOME/bk"
+	printf '%s 1\n' ensemble write-quorum ack-quorum >"$XDG_CONFIG_HOME/bk/config"
+}
+
+# prints WANT ARGUMENT...: bk-read prints the words of WANT and no warning.
+prints() {
+	run -0 --separate-stderr bk-read "${@:2}"
+	[ "${lines[*]}" = "$1" ] || fail "${*:2}: got '${lines[*]}', want '$1'" || return
+	[ -z "$stderr" ] || fail "${*:2}: $stderr"
+}
+
+@test "--find-from finds any line of its files, and combines with the other searches" {
+	printf '%s\n' a1 a1x b2:x '\nc3' D4 e5:x ÉÉ other | bk-add log
+	printf '%s\n' a1 b2 >two
+	printf '%s\n' c3 d4 éé >three
+	prints 'a1 b2:x' --find-from two log
+	prints 'a1 b2:x' --find-from - log <two
+	prints 'a1 b2:x \nc3' --find-from two --find-from three log
+	prints 'a1 b2:x \nc3 D4 ÉÉ' -i --find-from two --find-from three log
+	for more in two three; do
+		prints b2:x --find-from two --find-from $more --find x log
+		prints b2:x --find-from two --find-from $more --grep : log
+	done
+	prints 'a1 b2:x e5:x' --find-from two --find x --any log
+	prints a1 --find-from two --omit x log
+	prints 'b2:x \nc3 D4' --find-from three --context 1 log
+}
+
+@test "a file with CRLF, a BOM, empty lines or no final newline gives the clean result" {
+	printf '%s\n' a b c '' 'd e' d | bk-add log
+	for content in 'a\nc\nd e\n' 'a\r\nc\r\nd e\r\n' '\xef\xbb\xbfa\nc\nd e\n' \
+	    '\na\n\r\n \nc\nd e\n\n' 'a\nc\nd e'; do
+		printf %b "$content" >ids
+		prints 'a c d e' --find-from ids log
+	done
+	iconv -t UTF-16 ids >wide
+	prints 'a c d e' --find-from wide log
+}
+
+@test "a line without a letter or digit is found, with one warning" {
+	printf '%s\n' 'a - b' c 語 d | bk-add log
+	printf '%s\n' c 語 - :: - >ids
+	run -0 --separate-stderr bk-read --find-from ids log
+	[ "${lines[*]}" = 'a - b c 語' ]
+	[[ ${#stderr_lines[@]} = 1 && $stderr = *"ids:3: the line '-' has no letter or digit"* ]]
+}
+
+@test "an empty file matches nothing, and an unreadable or binary one is an error" {
+	seq 3 | bk-add log
+	run -0 --separate-stderr bk-read --find-from /dev/null log
+	[[ -z $output && $stderr = *'has no text to search for' ]]
+	run -66 bk-read --find-from missing log
+	[[ $output = *'missing: No such file or directory' ]]
+	run -66 bk-read --find-from . log
+	printf '1\n2\0' >binary
+	run -65 bk-read --find-from binary log
+	[[ $output = *'binary:2: not text'* ]]
+}
+
+@test "--journal finds the lines in the printed and in the stored form" {
+	printf '{"__CURSOR":"c","__REALTIME_TIMESTAMP":"1","_PID":"7","_COMM":"%s","MESSAGE":"m"}\n' \
+	    a b c | bk-add journal
+	printf '%s\n' 'a[7]' '_COMM":"b' none nothing >ids
+	[ "$(bk-read --journal --find-from ids journal | grep -o '.\[7' | xargs)" = 'a[7 b[7' ]
+}
+
+@test "random lists give the result of grep -wF, with and without an index" {
+	perl -e 'srand shift;
+	    sub id { (sprintf("%08x%08X", rand 2**32, rand 2**32), "req-" . (1e9 + int rand 1e5),
+		join(".", 10, 0, map { int rand 256 } 1, 2), int rand 1e5,
+		"long" x 70 . int rand 99)[rand 4.02] }
+	    print join((" ", "=", "_", "")[rand 4], map { id() } 0 .. rand 3), "\n" for 1 .. 60000' \
+	    "${SEED:-1}" >lines
+	bk-add --roll-size 500k log lines
+	for indexed in no yes; do
+		for kind in '[0-9A-Fa-f]{16}' 'req-[0-9]+' '10\.[0-9.]+[0-9]' '[0-9]+' '[-.[:alnum:]]+'; do
+			for n in 4 1000; do
+				grep -oE "$kind" lines | shuf -n $n --random-source lines >ids
+				[ $n = 4 ] || grep -m 1 -oE '\b(long)+[0-9]+$' lines >>ids
+				grep -wFf ids lines >want || [ $n = 4 ]
+				bk-read --find-from ids log | cmp - want
+				tr '[:lower:]' '[:upper:]' <ids >upper
+				bk-read -i --find-from upper log |
+				    cmp - <(grep -iwFf ids lines)
+			done
+		done
+		[ $indexed = yes ] || bk-ledger index -q log
+	done
+	is_fully_indexed log
+}
+
+# bytes_read ARGUMENT...: prints how many bytes a count reads, and leaves it in "count".
+bytes_read() {
+	# shellcheck disable=SC2016 # the inner shell expands these
+	sh -c 'bk-read --tally "$@" >count; sed -n "s/^rchar: //p" /proc/$$/io' sh "$@"
+}
+
+@test "a list uses the index, unless a scan is cheaper than its lookups" {
+	perl -e 'srand 1; printf "id%d %08x%08x\n", $_, rand 2**32, rand 2**32 for 1 .. 500000' |
+	    bk-add log
+	seq -f 'id%.0f' 100 >few
+	seq -f 'id%.0f' 1 10 500000 >many
+	scan=$(bytes_read --find-from few log)
+	bk-ledger index -q log
+	(($(bytes_read --find-from few log) < scan / 4))
+	[ "$(<count)" = 100 ]
+	(($(bytes_read --find-from many log) < 2 * scan))
+	[ "$(<count)" = 50000 ]
+}
