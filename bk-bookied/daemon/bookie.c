@@ -25,6 +25,7 @@
 #include "config/opt/common.h"
 #include "connect/protection.h"
 #include "daemon/admission/follow.h"
+#include "daemon/old_keys.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/watchdog.h"
 #include "daemon/settings/advertise.h"
@@ -415,6 +416,7 @@ finish(struct bookie *b)
 	bk_watchdog_free(b->watchdog);
 	idle_free(b->idle);
 	bk_admission_stop(b->admission);
+	bk_old_keys_stop(b->old_keys);
 	membership_close(b->membership);
 	bk_web_free(b->web);
 	bk_sockets_close(&b->sockets);

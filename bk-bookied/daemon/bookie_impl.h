@@ -33,6 +33,7 @@ struct bookie {
 	struct id_lock *id_lock;
 	struct server *server;
 	struct bk_admission *admission;
+	struct bk_old_keys *old_keys;
 	struct admin_socket *admin;
 	struct gc *gc;
 	struct expiry *expiry;

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #define LIMITED_REQUEST_MAX (256 << 10)
+#define SEQUENCE_DIGITS 10
 
 /* A call that is in the store. */
 struct request {
@@ -89,6 +90,13 @@ deliver(struct gate_client *c, const struct bk_meta_call *call,
 	respond(c, status, &reply, "");
 }
 
+static bool
+is_batched(const struct gate_client *c, const struct bk_meta_call *call)
+{
+	return (
+	    c->gate->is_embedded && c->is_limited && !bk_meta_call_reads(call));
+}
+
 /* Let all waiting writes into the store together, so that they share one commit. */
 static void
 release_writers(struct gate *gate)
@@ -108,12 +116,14 @@ on_result(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct gate_client *c = r.client;
 
 	free(arg);
+	/* Earlier reads may still be pending on the failed link, so close the connection. */
+	if (!c->gate->is_embedded && bk_response_lost(status))
+		gate_client_dismiss(c, status);
 	c->is_stale =
 	    status == BK_EVERSION && reply->failed == BK_META_STALE_PREMISE;
 	if (!c->is_closed && !c->is_stale)
 		deliver(c, r.call, status, *reply);
-	if (c->is_limited && !bk_meta_call_reads(r.call) &&
-	    --c->gate->nwrites == 0)
+	if (is_batched(c, r.call) && --c->gate->nwrites == 0)
 		release_writers(c->gate);
 	if (c->is_limited && !c->is_closed)
 		bk_event_complete(&c->step, BK_OK);
@@ -121,14 +131,19 @@ on_result(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	gate_client_update(c);
 }
 
-static bool
-creates_ephemeral(const struct bk_meta_call *call)
+/* Return the total path length of the ephemeral nodes that the call creates. */
+static size_t
+ephemeral_bytes(const struct bk_meta_call *call)
 {
+	size_t n = 0;
+
+	if (call->node == BK_NODE_EPHEMERAL ||
+	    call->node == BK_NODE_EPHEMERAL_SEQUENTIAL)
+		n = strlen(call->path) + SEQUENCE_DIGITS;
 	for (size_t i = 0; i < call->nops; i++)
 		if (call->ops[i].node == BK_NODE_EPHEMERAL)
-			return (true);
-	return (call->node == BK_NODE_EPHEMERAL ||
-	    call->node == BK_NODE_EPHEMERAL_SEQUENTIAL);
+			n += strlen(call->ops[i].path);
+	return (n);
 }
 
 static void
@@ -146,16 +161,18 @@ submit(struct gate_client *c, struct bk_meta_call *call)
 	call->arg = r;
 	if (call->watch.fn != NULL)
 		call->watch = (struct bk_watch){on_event, c};
-	c->session->may_own_nodes |= creates_ephemeral(call);
-	c->gate->nwrites += c->is_limited && !bk_meta_call_reads(call);
+	c->session->may_own_nodes |=
+	    c->gate->is_embedded && ephemeral_bytes(call) > 0;
+	c->gate->nwrites += is_batched(c, call);
 	c->ncalls++;
-	bk_meta_queue_submit(c->gate->runtime->meta, call);
+	bk_meta_queue_submit(c->tree.meta, call);
 }
 
 static enum bk_status
 check(struct gate_client *c, struct bk_meta_call *call, char why[RULES_WHY])
 {
 	uint32_t max_watches = gate_client_limit(c, BK_MAX_WATCHES);
+	enum bk_status status;
 
 	if (bk_buf_len(&c->frame) > LIMITED_REQUEST_MAX) {
 		(void)snprintf(why, RULES_WHY,
@@ -171,7 +188,18 @@ check(struct gate_client *c, struct bk_meta_call *call, char why[RULES_WHY])
 		    max_watches);
 		return (BK_ETOOBIG);
 	}
-	return (rules_check(c->rules, call, why));
+	/* Another gate may have made a change that this server has not applied yet. */
+	if (!c->gate->is_embedded && !bk_meta_call_reads(call))
+		bk_meta_sync(c->tree.meta, "/", bk_meta_ignore, NULL);
+	status = rules_check(c->rules, call, why);
+	if (status != BK_OK || c->is_closed || c->gate->is_embedded)
+		return (status);
+	if ((status = gate_link_reserve(c->session, ephemeral_bytes(call))) ==
+	    BK_ETOOBIG)
+		(void)snprintf(why, RULES_WHY,
+		    "this session holds too many locks; divide its logs "
+		    "among several processes");
+	return (status);
 }
 
 static void
@@ -179,11 +207,10 @@ await_turn(struct gate_client *c, const struct bk_meta_call *call)
 {
 	struct gate *gate = c->gate;
 
-	if (bk_meta_call_reads(call) || gate->nwrites == 0)
+	if (!is_batched(c, call) || gate->nwrites == 0)
 		return;
 	TAILQ_INSERT_TAIL(&gate->writers, c, next_writer);
-	if (bk_event_wait(gate->runtime->meta->env, &c->step, BK_FOREVER) !=
-	    BK_OK)
+	if (bk_event_wait(gate->store->env, &c->step, BK_FOREVER) != BK_OK)
 		TAILQ_REMOVE(&gate->writers, c, next_writer);
 }
 
@@ -206,8 +233,7 @@ try_call(struct gate_client *c)
 	if (status == BK_OK && !c->is_closed) {
 		submit(c, f.call);
 		f.call = NULL;
-		(void)bk_event_wait(c->gate->runtime->meta->env, &c->step,
-		    BK_FOREVER);
+		(void)bk_event_wait(c->gate->store->env, &c->step, BK_FOREVER);
 	} else if (!c->is_closed) {
 		respond(c, status,
 		    &(struct bk_meta_reply){
@@ -244,8 +270,8 @@ gate_call(struct gate_client *c, struct bk_meta_call *call,
 	bk_meta_call_free(call);
 	c->is_busy = true;
 	if (bk_buf_put(&c->frame, bytes.data, bytes.len) == -1 ||
-	    bk_fiber_run(c->gate->runtime->meta->env, &c->fiber, run_limited,
-		c) != BK_OK)
+	    bk_fiber_run(c->gate->store->env, &c->fiber, run_limited, c) !=
+		BK_OK)
 		gate_client_close(c);
 }
 
@@ -255,7 +281,8 @@ gate_calls_cancel(struct gate_client *c)
 	size_t before = c->watches.n;
 
 	bk_fiber_cancel(&c->fiber);
-	bk_meta_unwatch(c->gate->runtime->meta, on_event, c);
+	if (c->tree.meta != NULL)
+		bk_meta_unwatch(c->tree.meta, on_event, c);
 	bk_watches_fini(&c->watches);
 	count_watches(c, before);
 	if (c->rules != NULL)

@@ -55,11 +55,12 @@ detach(struct gate_client *c)
 	if (c->is_closed)
 		return;
 	c->is_closed = true;
+	gate_report_cancel(c->report);
 	if (c->session == NULL)
 		return;
 	gate_calls_cancel(c);
 	set_buffered(c, 0);
-	c->session->client = NULL;
+	gate_session_detach(c->session);
 	c->session = NULL;
 }
 
@@ -89,14 +90,31 @@ gate_client_send(struct gate_client *c, const struct bk_gate_frame *f)
 
 /* Close the connection with an explanation. */
 static void
-refuse(struct gate_client *c, enum bk_status status, const char *why)
+send_error(struct gate_client *c, enum bk_status status, const char *why)
 {
-	gate_client_log_refusal(c, why);
 	gate_client_send(c,
 	    &(struct bk_gate_frame){.type = BK_GATE_ERROR,
 		.status = status,
 		.why = why});
 	gate_client_close(c);
+}
+
+static void
+refuse(struct gate_client *c, enum bk_status status, const char *why)
+{
+	gate_client_log_refusal(c, why);
+	send_error(c, status, why);
+}
+
+void
+gate_client_dismiss(struct gate_client *c, enum bk_status status)
+{
+	if (c->gate->is_embedded || !bk_response_lost(status))
+		send_error(c, BK_ESTORE, bk_status_text(status));
+	else
+		send_error(c, BK_EUNREACHABLE,
+		    "its ZooKeeper server is stopped or has no quorum, or has "
+		    "closed the connection");
 }
 
 static void
@@ -143,17 +161,40 @@ read_node(const struct bk_tree *tree, const char *suffix, struct bk_node *node)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
+static enum bk_status
+open_store(struct gate_client *c)
+{
+	struct gate *gate = c->gate;
+	enum bk_status status = BK_OK;
+
+	if (gate->is_embedded)
+		c->tree = gate->runtime->tree;
+	else
+		status = gate_link_open(c);
+	if (status != BK_OK || !c->is_limited)
+		return (status);
+	/* The cluster may have been replaced by one with another layout. */
+	if (!gate->is_embedded &&
+	    (status = bk_tree_open(&c->tree, NULL)) != BK_OK)
+		return (status);
+	if (gate->runtime == NULL)
+		return (BK_ESTORE);
+	c->rules = rules_peer_new(&c->tree, &gate->runtime->client, &c->peer);
+	return (c->rules != NULL ? BK_OK : BK_ENOMEM);
+}
+
 static void
 welcome(void *arg)
 {
 	struct gate_client *c = arg;
-	const struct bk_tree *tree = &c->gate->runtime->tree;
-	const struct gate_retention *retention = gate_options_retention();
+	const struct bk_tree *tree = &c->tree;
+	const struct gate_defaults *defaults = gate_options_defaults();
 	struct bk_node instance = {0}, cookies = {0}, loading = {0};
 	enum bk_status status;
 	char id[64];
 
-	if ((status = read_node(tree, "/INSTANCEID", &instance)) == BK_OK &&
+	if ((status = open_store(c)) == BK_OK &&
+	    (status = read_node(tree, "/INSTANCEID", &instance)) == BK_OK &&
 	    (status = read_node(tree, "/cookies", &cookies)) == BK_OK)
 		status = read_node(tree, BK_META_LOADING, &loading);
 	(void)snprintf(id, sizeof(id), "%.*s", (int)instance.data.len,
@@ -163,18 +204,22 @@ welcome(void *arg)
 		    &(struct bk_gate_frame){.type = BK_GATE_WELCOME,
 			.version = BK_GATE_VERSION,
 			.timeout_ms = (uint32_t)(c->session->timeout / BK_MS),
-			.ticket = {c->session->ticket, GATE_TICKET},
+			.ticket = {c->session->ticket, c->session->ticket_len},
 			.session = c->session->id,
 			.instance = id,
-			.is_embedded = true,
+			.is_embedded = c->gate->is_embedded,
 			.is_loading = loading.stat.owner != 0,
 			.is_append_only =
 			    bk_server_conn_is_append_only(&c->peer),
 			.nbookies = cookies.stat.nchildren,
-			.keep_time = retention->time,
-			.keep_size = retention->size});
-	else if (!c->is_closed)
-		refuse(c, BK_ESTORE, bk_status_text(status));
+			.keep_time = defaults->keep_time,
+			.keep_size = defaults->keep_size,
+			.ensemble = defaults->ensemble,
+			.write_quorum = defaults->write_quorum,
+			.ack_quorum = defaults->ack_quorum,
+			.servers = c->gate->options->servers});
+	else
+		gate_client_dismiss(c, status);
 	bk_node_fini(&instance);
 	bk_node_fini(&cookies);
 	bk_node_fini(&loading);
@@ -193,22 +238,46 @@ on_hello(struct gate_client *c, const struct bk_gate_frame *f)
 
 	c->is_limited = !bk_server_conn_has_all_rights(&c->peer);
 	status = gate_session_attach(c, f->ticket, MIN(timeout, TIMEOUT_MAX));
-	if (status == BK_OK && c->is_limited &&
-	    (c->rules = rules_peer_new(gate->runtime, &c->peer)) == NULL)
-		status = BK_ENOMEM;
 	c->is_busy = true;
 	if (status == BK_OK)
-		status = bk_fiber_run(gate->runtime->meta->env, &c->fiber,
-		    welcome, c);
+		status = bk_fiber_run(gate->store->env, &c->fiber, welcome, c);
 	if (status == BK_ETOOMANY) {
 		(void)snprintf(why, sizeof(why),
 		    "this key has reached its limit of sessions; stop some of its "
 		    "programs, or give it more than max-sessions=%" PRIu32,
 		    gate_client_limit(c, BK_MAX_SESSIONS));
 		refuse(c, status, why);
+	} else if (status == BK_ESESSION) {
+		refuse(c, status,
+		    "the ticket of the session was issued to another key, or by a "
+		    "gate with another key");
 	} else if (status != BK_OK) {
 		refuse(c, BK_ESTORE, bk_status_text(status));
 	}
+}
+
+static void
+on_report(void *arg, struct bk_gate_frame *report)
+{
+	struct gate_client *c = arg;
+
+	c->report = NULL;
+	report->servers = c->gate->options->servers;
+	gate_client_send(c, report);
+	gate_client_close(c);
+}
+
+static void
+on_probe(struct gate_client *c, const struct bk_gate_frame *f)
+{
+	const struct bk_bytes any = {0};
+
+	if (!bk_server_conn_has_right(&c->peer, BK_MAY_MONITOR, any) &&
+	    !bk_server_conn_has_right(&c->peer, BK_MAY_ADMIN, any))
+		refuse(c, BK_EACCESS, "this key lacks the right 'monitor'");
+	else if ((c->report = gate_report_new(c->gate->loop, bk_common.cluster,
+		      f, on_report, c)) == NULL)
+		gate_client_dismiss(c, BK_ENOMEM);
 }
 
 /* Return false if the frame is out of place. */
@@ -218,9 +287,13 @@ handle(struct gate_client *c, struct bk_gate_frame *f, struct bk_bytes bytes)
 	struct bk_meta_call *call = f->call;
 
 	if (c->session == NULL) {
-		if (f->type == BK_GATE_HELLO)
+		if (c->report == NULL && f->type == BK_GATE_HELLO)
 			on_hello(c, f);
-		return (f->type == BK_GATE_HELLO);
+		else if (c->report == NULL && f->type == BK_GATE_PROBE)
+			on_probe(c, f);
+		else
+			return (false);
+		return (true);
 	}
 	c->session->silence = 0;
 	if (f->type == BK_GATE_BYE) {
@@ -316,7 +389,8 @@ serve(void *arg, int fd)
 		return (-1);
 	}
 	c->gate = gate;
-	c->accepted = bk_clock_coarse();
+	c->tree = (struct bk_tree){.root = GATE_ROOT};
+	c->accepted = c->touched = bk_clock_coarse();
 	bk_watches_init(&c->watches);
 	/* The key is not known yet, so the address stands in for it. */
 	if (count_strangers(c) >= MAX(gate->conns.max / 10, 10)) {
@@ -343,6 +417,44 @@ shows_life(struct gate_client *c)
 }
 
 static void
+send_heartbeat(struct gate_client *c)
+{
+	if (!c->is_closed && bk_conn_queued(c->peer.conn) == 0)
+		gate_client_send(c,
+		    &(struct bk_gate_frame){.type = BK_GATE_HEARTBEAT});
+}
+
+static void
+on_touched(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct gate_client *c = arg;
+
+	(void)reply;
+	c->is_touching = false;
+	if (status == BK_OK)
+		send_heartbeat(c);
+	c->ncalls--;
+	gate_client_update(c);
+}
+
+/* Keep the ZooKeeper session of a live client alive. The heartbeat follows the response to
+ * a sync, so the client moves on in time if this server hangs or cannot reach the leader. */
+static void
+touch(struct gate_client *c, int64_t now)
+{
+	const struct gate_session *s = c->session;
+
+	if (c->is_touching || *s->zk.fence == '\0' ||
+	    now - c->touched < s->timeout / 5 ||
+	    s->silence > s->timeout * 2 / 5)
+		return;
+	c->is_touching = true;
+	c->touched = now;
+	c->ncalls++;
+	bk_meta_sync(s->link, "/", on_touched, c);
+}
+
+static void
 tick(struct gate_client *c, int64_t now)
 {
 	struct gate_session *s = c->session;
@@ -353,12 +465,12 @@ tick(struct gate_client *c, int64_t now)
 			gate_client_close(c);
 		return;
 	}
-	if (s->silence > s->timeout / 2 && shows_life(c))
+	if (s->silence > s->timeout / 3 && shows_life(c))
 		s->silence = 0;
-	if (now - c->spoke >= s->timeout / 4 &&
-	    bk_conn_queued(c->peer.conn) == 0)
-		gate_client_send(c,
-		    &(struct bk_gate_frame){.type = BK_GATE_HEARTBEAT});
+	if (!c->gate->is_embedded)
+		touch(c, now);
+	else if (now - c->spoke >= s->timeout / 5)
+		send_heartbeat(c);
 	gate_client_update(c);
 }
 
@@ -392,7 +504,7 @@ gate_clients_init(struct gate *gate, struct bk_trust *trust)
 	    .end = on_end};
 
 	TAILQ_INIT(&gate->writers);
-	gate->conns = (struct bk_conn_set){.loop = gate->runtime->loop,
+	gate->conns = (struct bk_conn_set){.loop = gate->loop,
 	    .trust = trust,
 	    .envelope = &bk_gate_envelope,
 	    .config = {.max_frame = BK_GATE_REQUEST_MAX,
@@ -400,6 +512,6 @@ gate_clients_init(struct gate *gate, struct bk_trust *trust)
 	    .events = &events,
 	    .serve = serve,
 	    .arg = gate,
-	    .max = gate_options_connections(gate->options)};
+	    .max = gate_options_connections(gate->options, gate->is_embedded)};
 	return (bk_conn_set_init(&gate->conns));
 }

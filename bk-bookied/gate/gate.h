@@ -1,25 +1,29 @@
 /*
- * gate.h - the state of bk-gate, which serves an embedded metadata store to other
- * machines.
+ * gate.h - the state of bk-gate, which serves a metadata store to other machines.
  *
- * All clients share one handle of the store, which runs calls in the order of their
- * submission. A closed client submits nothing more. Once a session has moved to a new
- * connection, all its earlier writes therefore precede its reads.
+ * Once a session has moved to a new connection, none of its earlier writes may follow its
+ * reads. With the embedded store, all clients share one handle, which runs calls in the
+ * order of their submission, and a closed client submits nothing more. With ZooKeeper, each
+ * connection has its own link, and the session's fence stops earlier links; see zk_link.h.
  *
- * main.c runs the daemon, client.c handles connections, calls.c passes their calls to the
- * store, and sessions.c keeps the sessions and each key's use of resources.
+ * main.c runs the daemon, store.c opens the store, client.c handles connections, and calls.c
+ * passes their calls to the store. sessions.c keeps the sessions and each key's use of
+ * resources, and link.c connects them to ZooKeeper.
  */
 #ifndef GATE_H
 #define GATE_H
 
 #include "bk-bookied/gate/options.h"
+#include "bk-bookied/gate/report.h"
 #include "bk-bookied/gate/rules/rules.h"
 #include "env/fiber.h"
 #include "meta/gate/gate_wire.h"
 #include "meta/store/watch_table.h"
+#include "meta/zk/zk_link.h"
 
 #define GATE_TICK (250 * BK_MS)
-#define GATE_TICKET 16
+#define GATE_TICKET_MAX 56
+#define GATE_ROOT "/ledgers" /* The root of every bk:// URI. */
 
 /* The sessions of one key, and the resources that they use. */
 struct gate_account {
@@ -36,7 +40,13 @@ struct gate_session {
 	struct gate_account *account;
 	struct gate_client *client; /* NULL between two connections. */
 	uint64_t id;
-	uint8_t ticket[GATE_TICKET];
+	uint8_t ticket[GATE_TICKET_MAX];
+	size_t ticket_len;
+	/* With ZooKeeper, the client's link, or NULL. */
+	struct bk_meta *link;
+	struct bk_zk_link zk;
+	/* The bytes of ephemeral paths that the fence records for earlier links and this one. */
+	size_t inherited, reserved;
 	int64_t timeout;
 	/* The time without a sign of life. It is counted in ticks, so that a pause of
 	 * the gate itself ends no session. */
@@ -52,6 +62,11 @@ struct gate_client {
 	struct bk_server_conn peer;
 	/* NULL before the HELLO and once closed. */
 	struct gate_session *session;
+	struct bk_tree tree;        /* The store of the session. */
+	struct gate_report *report; /* The pending response to a PROBE. */
+	bool is_linking;            /* `fiber` waits for the link to connect. */
+	bool is_touching;           /* A request keeps the session alive. */
+	int64_t touched;            /* When that request was sent. */
 	bool is_closed;
 	bool is_limited; /* The rules apply. */
 	struct rules_peer *rules;
@@ -74,11 +89,19 @@ struct gate_client {
 
 struct gate {
 	struct gate_options *options;
+	struct bk_loop *loop;
+	struct bk_cluster_uri uri;
+	bool is_embedded;
+	struct bk_meta *store; /* The gate's own handle. */
+	/* With ZooKeeper, this is NULL until `attacher` has found the cluster. */
 	struct bk_runtime *runtime;
+	struct bk_fiber *attacher;
+	int lock; /* See gate_presence.h. */
+	int exit_status;
 	struct bk_conn_set conns;
 	LIST_HEAD(, gate_client) clients;
 	LIST_HEAD(, gate_account) accounts;
-	uint64_t host;   /* The gate's own session in the store. */
+	uint64_t host;   /* The gate's own session in the store, or 0. */
 	uint32_t serial; /* The low half of the latest session's id. */
 	/* The writes of limited clients that are in the store, and the clients that wait
 	 * for those to commit. */
@@ -90,6 +113,26 @@ struct gate {
 	uint64_t calls, refusals, expiries;
 	struct bk_log_ratelimit refusal_log;
 };
+
+/* Functions in store.c. */
+
+/* Create the loop, and open the store. Return an exit status. */
+int gate_store_open(struct gate *gate, const char *address);
+/* Close both, and free the sessions. */
+void gate_store_close(struct gate *gate);
+
+/* Functions in link.c. */
+
+/* Note the session that `ticket` names, if any. Return false if the ticket is forged or
+ * belongs to another key. */
+bool gate_link_read_ticket(struct gate_session *s, struct bk_bytes ticket);
+/* Block while that session is resumed. Start a new one if it has expired. */
+enum bk_status gate_link_open(struct gate_client *c);
+/* Block while the session's fence records `bytes` more of ephemeral paths. Return
+ * BK_ETOOBIG if the link has too many. */
+enum bk_status gate_link_reserve(struct gate_session *s, size_t bytes);
+/* Close the session's link, if it has one. */
+void gate_link_close(struct gate_session *s);
 
 /* Functions in client.c. */
 
@@ -105,6 +148,8 @@ void gate_client_send(struct gate_client *c, const struct bk_gate_frame *f);
 void gate_client_update(struct gate_client *c);
 /* Detach the client from its session, and close its connection. */
 void gate_client_close(struct gate_client *c);
+/* Close the connection because the store has failed, so that the client tries another gate. */
+void gate_client_dismiss(struct gate_client *c, enum bk_status status);
 /* Return a limit of the client's key. */
 uint32_t gate_client_limit(struct gate_client *c, enum bk_key_limit limit);
 /* Count and log a refusal. */
@@ -123,10 +168,12 @@ void gate_calls_cancel(struct gate_client *c);
 /* Delete the nodes that an earlier gate's sessions may have left. Return 0, or -1 when out
  * of memory. */
 int gate_sessions_init(struct gate *gate);
-/* Give the client the session of `ticket`, or a new one. Return BK_OK, BK_ENOMEM, or
- * BK_ETOOMANY if its key has too many. */
+/* Give the client the session of `ticket`, or a new one. Return BK_OK, BK_ENOMEM,
+ * BK_ETOOMANY if its key has too many, or BK_ESESSION if the ticket is not valid. */
 enum bk_status gate_session_attach(struct gate_client *c,
     struct bk_bytes ticket, int64_t timeout);
+/* Separate the session from its client. */
+void gate_session_detach(struct gate_session *s);
 /* Close the session's client, and delete its ephemeral nodes. */
 void gate_session_end(struct gate_session *s);
 /* End the sessions that have timed out. Call this every GATE_TICK. */

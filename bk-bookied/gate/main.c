@@ -6,13 +6,11 @@
 #include "daemon/process/process.h"
 #include "daemon/process/watchdog.h"
 #include "daemon/settings/reload.h"
-#include "meta/gate/gate_presence.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -30,8 +28,6 @@ struct daemon {
 	struct bk_watchdog *watchdog;
 	struct bk_signal *signals[NSIGNALS];
 	struct bk_timer *tick;
-	int lock; /* See gate_presence.h. */
-	int exit_status;
 };
 
 static int
@@ -41,15 +37,29 @@ fail(int status, const char *why)
 	return (status);
 }
 
+static bool
+is_servable(const char *cluster)
+{
+	struct bk_cluster_uri uri;
+	const char *why;
+	bool result;
+
+	if (cluster == NULL || bk_cluster_uri_parse(cluster, &uri, &why) == -1)
+		return (false);
+	result =
+	    uri.kind != BK_CLUSTER_GATE && strcmp(uri.root, GATE_ROOT) == 0;
+	bk_cluster_uri_fini(&uri);
+	return (result);
+}
+
 /* Without a peers file, every client would have all rights. */
 static int
 check_settings(const struct bk_common *common)
 {
-	if (common->cluster == NULL ||
-	    strncasecmp(common->cluster, "local:", 6) != 0)
+	if (!is_servable(common->cluster))
 		return (fail(EX_CONFIG,
-		    "a gate serves only an embedded metadata store; set cluster "
-		    "to local:DIR"));
+		    "a gate serves an embedded metadata store or ZooKeeper; set "
+		    "bk-gate.cluster to local:DIR or zk://HOST" GATE_ROOT));
 	if (common->key_file == NULL || common->peers_file == NULL)
 		return (fail(EX_CONFIG,
 		    "a gate needs the settings key-file and peers-file; "
@@ -100,7 +110,7 @@ reload(struct daemon *d)
 		(void)bk_daemon_check_guards(&d->sockets, guards);
 		*d->gate.options = fresh;
 		bk_conn_set_limit(&d->gate.conns,
-		    gate_options_connections(&fresh));
+		    gate_options_connections(&fresh, d->gate.is_embedded));
 		bk_log(BK_LOG_INFO, "configuration reloaded");
 	} else {
 		bk_reload_report_failure();
@@ -122,7 +132,7 @@ on_signal(void *arg, int signo)
 		free(text);
 	} else {
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
-		bk_loop_stop(d->gate.runtime->loop);
+		bk_loop_stop(d->gate.loop);
 	}
 }
 
@@ -134,21 +144,6 @@ on_tick(void *arg)
 	bk_timer_set(d->tick, GATE_TICK);
 	gate_clients_tick(&d->gate);
 	gate_sessions_tick(&d->gate);
-}
-
-static void
-on_store_renewed(void *arg)
-{
-	gate_sessions_check_host(&((struct daemon *)arg)->gate);
-}
-
-static void
-on_store_failed(void *arg, enum bk_status status)
-{
-	struct daemon *d = arg;
-
-	d->exit_status = bk_status_exit(status);
-	bk_loop_stop(d->gate.runtime->loop);
 }
 
 static int
@@ -165,47 +160,20 @@ listen_at(struct daemon *d)
 }
 
 static int
-open_store(struct daemon *d)
-{
-	const struct bk_runtime_config config = {.cluster = bk_common.cluster,
-	    .bookies = true,
-	    .own_thread = true};
-	enum bk_status status = bk_runtime_open(&config, &d->gate.runtime);
-	struct bk_runtime *runtime = d->gate.runtime;
-
-	if (status != BK_OK)
-		return (bk_status_exit(status));
-	runtime->renewed = on_store_renewed;
-	runtime->failed = on_store_failed;
-	runtime->arg = d;
-	d->lock =
-	    bk_gate_presence_lock(runtime->meta->dir, d->sockets.names[0]);
-	if (d->lock != -1)
-		return (EX_OK);
-	if (errno == EAGAIN)
-		return (fail(EX_TEMPFAIL,
-		    "another gate already serves this metadata store"));
-	bk_log(BK_LOG_ERROR, "%s/%s: %s", runtime->meta->dir, BK_GATE_FILE,
-	    strerror(errno));
-	return (EX_CANTCREAT);
-}
-
-static int
 serve(struct daemon *d)
 {
 	static const struct bk_web_pages pages = {.metrics = list_metrics,
 	    .unready = why_unready};
 	struct gate *gate = &d->gate;
-	struct bk_loop *loop = gate->runtime->loop;
+	struct bk_loop *loop = gate->loop;
 	struct bk_trust *trust;
 	char host[256] = "";
 
 	if (bk_trust_config_open(&trust) == -1)
 		return (EX_CONFIG);
 	(void)gethostname(host, sizeof(host) - 1);
-	d->admission =
-	    bk_admission_follow(gate->runtime->meta, gate->runtime->tree.root,
-		trust, "gate", host, getenv("STATE_DIRECTORY"));
+	d->admission = bk_admission_follow(gate->store, GATE_ROOT, trust,
+	    "gate", host, getenv("STATE_DIRECTORY"));
 	if (d->admission == NULL)
 		return (EX_OSERR);
 	for (size_t i = 0; i < NSIGNALS; i++)
@@ -224,8 +192,6 @@ serve(struct daemon *d)
 	return (bk_daemon_announce(&gate->options->run, &d->sockets, "gate"));
 }
 
-/* Closing the store ends the gate's session, and with it those of the clients. The lock
- * lasts until then, so that no write follows the start of the next gate. */
 static void
 finish(struct daemon *d)
 {
@@ -237,12 +203,9 @@ finish(struct daemon *d)
 	bk_timer_free(d->tick);
 	for (size_t i = 0; i < NSIGNALS; i++)
 		bk_signal_free(d->signals[i]);
-	bk_runtime_close(d->gate.runtime);
-	gate_sessions_free(&d->gate);
+	gate_store_close(&d->gate);
 	bk_sockets_close(&d->sockets);
 	bk_sockets_close(&d->web_sockets);
-	if (d->lock != -1)
-		(void)close(d->lock);
 }
 
 static int
@@ -258,10 +221,12 @@ run(struct daemon *d)
 	(void)signal(SIGHUP, SIG_IGN);
 	(void)signal(SIGUSR1, SIG_IGN);
 	if ((status = listen_at(d)) == EX_OK &&
-	    (status = open_store(d)) == EX_OK && (status = serve(d)) == EX_OK) {
-		if (bk_loop_run(d->gate.runtime->loop) == -1)
-			d->exit_status = fail(EX_OSERR, strerror(errno));
-		status = d->exit_status;
+	    (status = gate_store_open(&d->gate, d->sockets.names[0])) ==
+		EX_OK &&
+	    (status = serve(d)) == EX_OK) {
+		if (bk_loop_run(d->gate.loop) == -1)
+			d->gate.exit_status = fail(EX_OSERR, strerror(errno));
+		status = d->gate.exit_status;
 		bk_notify("STOPPING=1");
 	}
 	finish(d);
@@ -272,7 +237,7 @@ int
 main(int argc, char **argv)
 {
 	static struct gate_options options;
-	static struct daemon d = {.gate.options = &options, .lock = -1};
+	static struct daemon d = {.gate.options = &options, .gate.lock = -1};
 	int status;
 
 	bk_daemon_preinit("bk-gate", &d.inherited);

@@ -6,6 +6,7 @@
 #include "daemon/process/process.h"
 #include "daemon/settings/reload.h"
 
+#include <bsd/stdlib.h>
 #include <bsd/string.h>
 #include <sys/param.h>
 
@@ -25,33 +26,45 @@ static const struct gate_options defaults = {
 };
 
 /* The settings that a reload applies, besides the security settings. */
-static const char *const live[] = {"max-connections", NULL};
+static const char *const live[] = {"max-connections", "servers", NULL};
 
 /* The command line, saved so that a reload can parse it again. */
 static int argument_count;
 static char **arguments;
 
-static struct gate_retention retention;
+static struct gate_defaults passed_on;
 
 static const char *
-writer_setting(const char *name)
+setting(const char *program, const char *name)
 {
-	const struct bk_config_entry *e = bk_config_next("bk-add", name, NULL);
+	const struct bk_config_entry *e = bk_config_next(program, name, NULL);
 
 	return (e != NULL ? e->line.value : "");
 }
 
-static void
-note_retention(void)
+/* Return a quorum setting, or 0. Hubs inherit it too, so a setting for bk-add alone does
+ * not count. */
+static uint32_t
+copies(const char *name)
 {
-	(void)strlcpy(retention.time, writer_setting("keep-time"),
-	    sizeof(retention.time));
-	(void)strlcpy(retention.size, writer_setting("keep-size"),
-	    sizeof(retention.size));
+	return (
+	    (uint32_t)strtonum(setting("bk-gate", name), 1, INT32_MAX, NULL));
 }
 
-const struct gate_retention *
-gate_options_retention(void)
+static void
+note_defaults(void)
+{
+	(void)strlcpy(passed_on.keep_time, setting("bk-add", "keep-time"),
+	    sizeof(passed_on.keep_time));
+	(void)strlcpy(passed_on.keep_size, setting("bk-add", "keep-size"),
+	    sizeof(passed_on.keep_size));
+	passed_on.ensemble = copies("ensemble");
+	passed_on.write_quorum = copies("write-quorum");
+	passed_on.ack_quorum = copies("ack-quorum");
+}
+
+const struct gate_defaults *
+gate_options_defaults(void)
 {
 	static struct stat stamp;
 	const char *path =
@@ -59,8 +72,8 @@ gate_options_retention(void)
 
 	if (bk_file_restamp(path, &stamp) && bk_file_is_rereadable(&stamp) &&
 	    bk_config_load() == 0)
-		note_retention();
-	return (&retention);
+		note_defaults();
+	return (&passed_on);
 }
 
 static const struct bk_program *
@@ -70,7 +83,7 @@ program_for(struct gate_options *o)
 	static const struct bk_program program = {
 	    .name = "bk-gate",
 	    .usage = "[-t] [OPTION]...",
-	    .purpose = "Serve an embedded metadata store to other machines.",
+	    .purpose = "Serve a metadata store to other machines.",
 	    .examples = examples,
 	    .opts = opts,
 	};
@@ -79,6 +92,9 @@ program_for(struct gate_options *o)
 	    {0, "max-connections", BK_OPT_INT, BK_OPT_CONFIG,
 		&o->max_connections, .arg = "N",
 		.help = "maximum number of connections"},
+	    {0, "servers", BK_OPT_TEXT, BK_OPT_CONFIG, &o->servers,
+		.arg = "HOST,...",
+		.help = "the gates that clients may move to"},
 	    {'t', "test", BK_OPT_FLAG, 0, &o->test,
 		.help = "test the configuration and exit"},
 	    BK_DAEMON_OPTS(&o->run),
@@ -104,7 +120,7 @@ gate_options_parse(struct gate_options *o, int argc, char **argv)
 	argument_count = argc;
 	arguments = argv;
 	bk_reload_init(program, live);
-	note_retention();
+	note_defaults();
 }
 
 int
@@ -113,14 +129,17 @@ gate_options_reload(struct gate_options *o, struct bk_common *common)
 	if (bk_reload_options(program_for(o), argument_count, arguments,
 		common) == -1)
 		return (-1);
-	note_retention();
+	note_defaults();
 	return (0);
 }
 
 size_t
-gate_options_connections(const struct gate_options *o)
+gate_options_connections(const struct gate_options *o, bool is_embedded)
 {
 	long descriptors = bk_daemon_raise_descriptors() - DESCRIPTORS_KEPT;
 
+	/* A link to ZooKeeper needs two more descriptors. */
+	if (!is_embedded)
+		descriptors /= 3;
 	return ((size_t)MIN(o->max_connections, MAX(descriptors, 1)));
 }

@@ -8,12 +8,14 @@
 struct gate_options {
 	struct bk_daemon_options run;
 	int64_t max_connections;
+	const char *servers;
 	bool test;
 };
 
-/* The settings keep-time and keep-size of the server's writers, or "". */
-struct gate_retention {
-	char time[64], size[64];
+/* The settings that the server's writers use, and the gate passes on. Each may be "" or 0. */
+struct gate_defaults {
+	char keep_time[64], keep_size[64];
+	uint32_t ensemble, write_quorum, ack_quorum;
 };
 
 /* Parse the command line and the settings, and exit after an error. */
@@ -21,9 +23,9 @@ void gate_options_parse(struct gate_options *o, int argc, char **argv);
 /* Parse them again; see bk_reload_options(). */
 int gate_options_reload(struct gate_options *o, struct bk_common *common);
 /* Return the limit on connections, which also depends on that on descriptors. */
-size_t gate_options_connections(const struct gate_options *o);
+size_t gate_options_connections(const struct gate_options *o, bool is_embedded);
 /* Return those settings. A change of the configuration file applies without a reload, as
  * it does for a local writer. If the file is invalid, the previous values stay. */
-const struct gate_retention *gate_options_retention(void);
+const struct gate_defaults *gate_options_defaults(void);
 
 #endif

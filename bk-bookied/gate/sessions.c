@@ -1,6 +1,7 @@
 /*
  * sessions.c - the sessions of the gate's clients. A session outlives its connection
- * until its timeout, but not the gate.
+ * until its timeout. With the embedded store, it ends with the gate. With ZooKeeper, the
+ * client may have moved to another gate, so the timeout only removes this gate's record.
  */
 #include "bk-bookied/gate/gate.h"
 #include "meta/lmdb/lmdb_guest.h"
@@ -10,6 +11,8 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
+
+#define EMBEDDED_TICKET 16
 
 static struct gate_account *
 account_of(struct gate_client *c)
@@ -36,8 +39,8 @@ find(struct gate_account *a, struct bk_bytes ticket)
 	struct gate_session *s;
 
 	LIST_FOREACH(s, &a->sessions, next)
-		if (s->state == SESSION_LIVE && ticket.len == GATE_TICKET &&
-		    sodium_memcmp(s->ticket, ticket.data, GATE_TICKET) == 0)
+		if (s->state == SESSION_LIVE && ticket.len == s->ticket_len &&
+		    sodium_memcmp(s->ticket, ticket.data, ticket.len) == 0)
 			break;
 	return (s);
 }
@@ -51,8 +54,9 @@ start(struct gate *gate, struct gate_account *a)
 		return (NULL);
 	s->gate = gate;
 	s->account = a;
-	s->id = bk_lmdb_guest_id(gate->host, ++gate->serial);
-	randombytes_buf(s->ticket, sizeof(s->ticket));
+	if (gate->is_embedded)
+		s->id = bk_lmdb_guest_id(gate->host, ++gate->serial);
+	randombytes_buf(s->ticket, s->ticket_len = EMBEDDED_TICKET);
 	LIST_INSERT_HEAD(&a->sessions, s, next);
 	a->nsessions++;
 	gate->nsessions++;
@@ -80,13 +84,27 @@ gate_session_attach(struct gate_client *c, struct bk_bytes ticket,
 	s->timeout = timeout;
 	s->silence = 0;
 	c->session = s;
-	return (BK_OK);
+	return (c->gate->is_embedded || gate_link_read_ticket(s, ticket) ?
+		BK_OK :
+		BK_ESESSION);
+}
+
+void
+gate_session_detach(struct gate_session *s)
+{
+	s->client = NULL;
+	if (s->state == SESSION_LIVE)
+		gate_link_close(s);
+	/* The next tick removes the record of a session that ZooKeeper never saw. */
+	if (s->id == 0 && s->zk.session == 0)
+		s->silence = s->timeout;
 }
 
 static void
 forget(struct gate_session *s)
 {
 	LIST_REMOVE(s, next);
+	gate_link_close(s);
 	free(s);
 }
 
@@ -97,38 +115,42 @@ on_deleted(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 	struct gate_session *s = arg;
 
 	(void)reply;
-	if (status == BK_OK)
+	if (status == BK_OK) {
 		forget(s);
-	else
-		s->state = SESSION_ENDED;
+		return;
+	}
+	s->state = SESSION_ENDED;
+	gate_link_close(s);
 }
 
 static void
 delete_nodes(struct gate_session *s)
 {
-	struct bk_meta_call *call = bk_meta_call_new(BK_META_CALL_END_GUEST,
-	    "/", (struct bk_bytes){NULL, 0}, on_deleted, s);
+	struct bk_meta_call *call;
 
+	if (s->link == NULL && !s->may_own_nodes) {
+		forget(s);
+		return;
+	}
+	call = bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
+	    (struct bk_bytes){NULL, 0}, on_deleted, s);
 	if (call == NULL)
 		return;
 	call->guest = s->id;
 	s->state = SESSION_DELETING;
-	bk_meta_queue_submit(s->gate->runtime->meta, call);
+	bk_meta_queue_submit(s->link != NULL ? s->link : s->gate->store, call);
 }
 
 void
 gate_session_end(struct gate_session *s)
 {
 	assert(s->state == SESSION_LIVE);
+	s->state = SESSION_ENDED;
 	if (s->client != NULL)
 		gate_client_close(s->client);
-	s->state = SESSION_ENDED;
 	s->account->nsessions--;
 	s->gate->nsessions--;
-	if (s->may_own_nodes)
-		delete_nodes(s);
-	else
-		forget(s);
+	delete_nodes(s);
 }
 
 static void
@@ -165,9 +187,9 @@ end_if_live(struct gate_session *s)
 void
 gate_sessions_check_host(struct gate *gate)
 {
-	uint64_t host = bk_meta_session(gate->runtime->meta);
+	uint64_t host = bk_meta_session(gate->store);
 
-	if (host == gate->host)
+	if (host == gate->host || !gate->is_embedded)
 		return;
 	gate->host = host;
 	visit(gate, end_if_live);
@@ -176,13 +198,16 @@ gate_sessions_check_host(struct gate *gate)
 int
 gate_sessions_init(struct gate *gate)
 {
-	struct bk_meta_call *call = bk_meta_call_new(BK_META_CALL_END_GUEST,
-	    "/", (struct bk_bytes){NULL, 0}, bk_meta_ignore, NULL);
+	struct bk_meta_call *call;
 
+	if (!gate->is_embedded)
+		return (0);
+	call = bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
+	    (struct bk_bytes){NULL, 0}, bk_meta_ignore, NULL);
 	if (call == NULL)
 		return (-1);
-	bk_meta_queue_submit(gate->runtime->meta, call);
-	gate->host = bk_meta_session(gate->runtime->meta);
+	bk_meta_queue_submit(gate->store, call);
+	gate->host = bk_meta_session(gate->store);
 	/* After a restore, the gate's own session may have an earlier id again. */
 	gate->serial = randombytes_random();
 	return (0);
@@ -196,7 +221,10 @@ age(struct gate_session *s)
 	} else if (s->state == SESSION_LIVE &&
 	    (s->silence += GATE_TICK) > s->timeout) {
 		bk_log(BK_LOG_DEBUG, "session %" PRIx64 " has expired", s->id);
-		s->gate->expiries++;
+		s->gate->expiries += s->gate->is_embedded || s->client != NULL;
+		/* Without its link, the session ends only if ZooKeeper agrees. */
+		if (s->client != NULL)
+			gate_client_close(s->client);
 		gate_session_end(s);
 	}
 }

@@ -87,12 +87,15 @@ check_entries(struct store *s, const struct store_add *add, struct order *o)
 		return (check_order(o, &e));
 	}
 	while (status == BK_OK && (next = bk_batch_next(&batch)) != NULL) {
-		e = *next;
-		if (e.digest != (int)digester->type &&
-		    bk_batch_entry_verify(digester, &e, &s->added_entry) !=
-			BK_OK)
-			return (BK_EBADREQ);
-		status = check_order(o, &e);
+		/* Copying every entry would slow down bulk writing. */
+		if (next->digest != (int)digester->type) {
+			e = *next;
+			if (bk_batch_entry_verify(digester, &e,
+				&s->added_entry) != BK_OK)
+				return (BK_EBADREQ);
+			next = &e;
+		}
+		status = check_order(o, next);
 	}
 	return (status);
 }

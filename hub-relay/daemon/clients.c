@@ -102,9 +102,9 @@ relay_bookies_changed(void *arg)
 	struct relay *r = arg;
 	struct bk_runtime *s = r->hub.runtime;
 
-	/* The defaults of an embedded cluster rise when its second bookie joins.
-	 * The settings, which were validated at startup, still override them. */
-	if (s->local && relay_quorum(r->options, s) == 0) {
+	/* The defaults of an embedded cluster rise when its second bookie joins, and a gate's
+	 * can change too. The settings, which were validated at startup, override them. */
+	if (relay_quorum(r->options, s) == 0) {
 		copy_quorum(&r->degraded, &s->client);
 		copy_quorum(&r->reserve, &s->client);
 	}

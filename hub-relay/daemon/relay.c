@@ -14,6 +14,7 @@
 #include "connect/protection.h"
 #include "daemon/admission/follow.h"
 #include "daemon/conn/exposure.h"
+#include "daemon/old_keys.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/process.h"
 #include "daemon/process/watchdog.h"
@@ -408,6 +409,7 @@ finish(struct relay *r)
 	bk_web_free(r->web);
 	server_free(r->server);
 	bk_admission_stop(r->admission);
+	bk_old_keys_stop(r->old_keys);
 	links_free(r->hub.links);
 	ownership_free(r->hub.ownership);
 	peer_sync_fini(&r->peers);

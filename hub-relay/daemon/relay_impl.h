@@ -27,6 +27,7 @@ struct relay {
 	struct bk_hub_info self;
 	struct server *server;
 	struct bk_admission *admission;
+	struct bk_old_keys *old_keys;
 	struct remotes remotes;
 	struct peer_sync peers;
 	struct bk_signal *signals[NSIGNALS];

@@ -15,6 +15,7 @@
 #include "connect/protection.h"
 #include "connect/rights.h"
 #include "daemon/admission/follow.h"
+#include "daemon/old_keys.h"
 #include "daemon/process/new_dirs.h"
 #include "daemon/process/process.h"
 #include "daemon/settings/advertise.h"
@@ -453,7 +454,9 @@ serve(struct relay *r)
 		return (EX_CONFIG);
 	r->admission = bk_admission_follow(hub->runtime->meta,
 	    hub->runtime->tree.root, hub->trust, "hub",
-	    *r->self.tcp != '\0' ? r->self.tcp : r->self.id, NULL);
+	    *r->self.tcp != '\0' ? r->self.tcp : r->self.id,
+	    getenv("STATE_DIRECTORY"));
+	r->old_keys = bk_old_keys_record(&hub->runtime->tree, hub->trust);
 	randombytes_buf(hub->key, sizeof(hub->key));
 	hub->ledger_size = bk_clamp_size(r->options->ledger_size);
 	hub->observer = &replication_observer;

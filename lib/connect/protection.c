@@ -15,7 +15,7 @@ static void
 warn_embedded(void)
 {
 	bk_log(BK_LOG_WARNING,
-	    "auth-file has no effect, because the cluster does not use "
+	    "auth-file has no effect, because this program does not use "
 	    "ZooKeeper");
 }
 

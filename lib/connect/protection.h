@@ -10,8 +10,7 @@
 #include "meta/ledger/ledger_tree.h"
 
 #define BK_PROTECTED_LAST "/LAYOUT"
-/* This node exists if the cluster's credentials also protect ZooKeeper's built-in nodes.
- * While the passwords are being replaced, it holds the identity of the new one. */
+/* This node exists if the cluster's credentials also protect ZooKeeper's built-in nodes. */
 #define BK_DEDICATED_PATH "-bk/dedicated"
 
 /* If auth-file is set but the cluster is open or uses the embedded store, log a

@@ -96,6 +96,8 @@ on_state(void *arg, enum bk_meta_state state, enum bk_status status,
 		log_state(in, state, status, reason);
 	if (state == BK_META_FAILED && in->s.failed != NULL)
 		in->s.failed(in->s.arg, status);
+	if (state == BK_META_CONNECTED || state == BK_META_NEW_SESSION)
+		bk_runtime_reconnected(in);
 	if (state == BK_META_NEW_SESSION && in->s.renewed != NULL)
 		in->s.renewed(in->s.arg);
 }

@@ -101,7 +101,7 @@ static const struct bk_endpoint *
 endpoint_for(const struct bk_runtime_impl *in,
     const struct bk_service_info *service)
 {
-	if (!in->s.meta->serves_embedded)
+	if (!in->s.meta->serves_embedded && !in->s.meta->append_only)
 		return (bk_service_endpoint(service));
 	for (size_t i = 0; i < service->nendpoints; i++)
 		if (strcmp(service->endpoints[i].protocol, "bookie-rpc") == 0)
@@ -136,15 +136,50 @@ bk_runtime_retry_bookies(struct bk_runtime *s)
 	bk_client_bookies_changed(&s->client);
 }
 
-/* Set the default quorums of an embedded cluster. */
-static void
-set_copies(struct bk_runtime_impl *in, bool has_one_bookie)
+/* Return the default quorums. The valid settings of a gate's server replace the built-in
+ * ones. */
+static struct bk_ledger_params
+default_quorum(const struct bk_runtime_impl *in)
 {
+	const struct bk_meta *m = in->s.meta;
+	int copies = in->has_one_bookie ? 1 : 2;
+	struct bk_runtime built_in = {.client = {.ensemble_size = copies,
+					  .write_quorum = copies,
+					  .ack_quorum = copies}};
+	struct bk_ledger_params p = {.ensemble_size = (int)m->ensemble,
+	    .write_quorum = (int)m->write_quorum,
+	    .ack_quorum = (int)m->ack_quorum};
+
+	if (!in->s.local && !m->serves_embedded) {
+		built_in.client = (struct bk_client){.allow_degraded = true};
+		bk_client_defaults(&built_in.client);
+	}
+	bk_runtime_quorum(&built_in, &p);
+	if (bk_ledger_params_check(&p) != BK_OK) {
+		p = (struct bk_ledger_params){0};
+		bk_runtime_quorum(&built_in, &p);
+	}
+	return (p);
+}
+
+/* Give the client the default quorums if they have changed, and return whether they have. */
+static bool
+update_quorum(struct bk_runtime_impl *in)
+{
+	struct bk_ledger_params p = default_quorum(in), old = in->defaults;
 	struct bk_client *c = &in->s.client;
 
-	in->has_one_bookie = has_one_bookie;
-	c->ensemble_size = c->write_quorum = c->ack_quorum =
-	    has_one_bookie ? 1 : 2;
+	if (p.ensemble_size == old.ensemble_size &&
+	    p.write_quorum == old.write_quorum &&
+	    p.ack_quorum == old.ack_quorum &&
+	    p.allow_degraded == old.allow_degraded)
+		return (false);
+	in->defaults = p;
+	c->ensemble_size = p.ensemble_size;
+	c->write_quorum = p.write_quorum;
+	c->ack_quorum = p.ack_quorum;
+	c->allow_degraded = p.allow_degraded;
+	return (true);
 }
 
 static void
@@ -154,11 +189,20 @@ on_change(void *arg)
 
 	if (in->s.env == NULL)
 		return;
-	if (in->has_one_bookie && bk_registry_count(in->s.registry) > 1)
-		set_copies(in, false);
+	if (in->has_one_bookie && bk_registry_count(in->s.registry) > 1) {
+		in->has_one_bookie = false;
+		(void)update_quorum(in);
+	}
 	bk_runtime_retry_bookies(&in->s);
 	if (in->s.bookies_changed != NULL)
 		in->s.bookies_changed(in->s.arg);
+}
+
+void
+bk_runtime_reconnected(struct bk_runtime_impl *in)
+{
+	if (in->s.env != NULL && update_quorum(in) && in->s.registry != NULL)
+		on_change(in);
 }
 
 /* Functions that start the local bookies. */
@@ -402,11 +446,11 @@ bk_runtime_open_client(struct bk_runtime_impl *in)
 		c->candidates.need = need;
 	if (in->s.local) {
 		c->request_timeout = LOCAL_TIMEOUT;
-		set_copies(in, has_one_bookie(in));
+		in->has_one_bookie = has_one_bookie(in);
 	} else if (in->s.meta->serves_embedded) {
-		set_copies(in, in->s.meta->nbookies <= 1);
+		in->has_one_bookie = in->s.meta->nbookies <= 1;
 	}
-	c->allow_degraded = !in->s.local && !in->s.meta->serves_embedded;
+	(void)update_quorum(in);
 	c->has_identity = rpc.trust != NULL &&
 	    (bk_trust_has_key(rpc.trust) || bk_trust_tls(rpc.trust) != NULL);
 	c->embedded = in->s.local;

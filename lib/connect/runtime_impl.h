@@ -27,7 +27,8 @@ struct bk_runtime_impl {
 	bool restricted_known;
 	/* The client keeps one copy by default, until a second bookie joins. */
 	bool has_one_bookie;
-	bool is_stopping; /* See bk_runtime_stop_starting(). */
+	struct bk_ledger_params defaults; /* The program may override them. */
+	bool is_stopping;                 /* See bk_runtime_stop_starting(). */
 	struct bk_starter *starter;
 	/* `starter` has finished, and the registry has first been read. */
 	struct bk_event started, listed;
@@ -44,6 +45,8 @@ bk_runtime_of(struct bk_runtime *s)
 void bk_runtime_watch_bookies(struct bk_runtime_impl *in);
 enum bk_status bk_runtime_open_bookies(struct bk_runtime_impl *in);
 enum bk_status bk_runtime_open_client(struct bk_runtime_impl *in);
+/* Adopt the default quorums of a gate, whose cluster may have grown. */
+void bk_runtime_reconnected(struct bk_runtime_impl *in);
 void bk_runtime_close_bookies(struct bk_runtime_impl *in);
 /* Return how long one step of opening the runtime may wait for the metadata
  * store. */

@@ -33,6 +33,7 @@ struct bk_trust {
 	uint64_t generation, reloads;
 	const struct bk_key_source *source;
 	uint64_t source_changes;
+	const struct bk_client_observer *observer;
 	void (*refresh)(void);
 	LIST_HEAD(, bk_trust_watch) watches;
 };
@@ -571,6 +572,31 @@ bk_trust_connected(const struct bk_trust *t, const uint8_t *key)
 {
 	if (t->source != NULL)
 		t->source->connected(t->source->arg, key);
+}
+
+void
+bk_trust_set_observer(struct bk_trust *t,
+    const struct bk_client_observer *observer)
+{
+	t->observer = observer;
+}
+
+bool
+bk_trust_observe_open(const struct bk_trust *t, const char *address,
+    const uint8_t *key)
+{
+	const struct bk_peer_line *peer =
+	    t->observer != NULL ? bk_trust_find(t, NULL, key) : NULL;
+
+	return (peer != NULL &&
+	    t->observer->opened(t->observer->arg, address, peer));
+}
+
+void
+bk_trust_observe_close(const struct bk_trust *t, const char *address)
+{
+	if (t->observer != NULL)
+		t->observer->closed(t->observer->arg, address);
 }
 
 const struct bk_peer_line *

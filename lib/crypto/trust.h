@@ -89,6 +89,7 @@ void bk_trust_unwatch(struct bk_trust_watch *w);
 
 enum bk_absence {
 	BK_KEY_UNKNOWN,
+	BK_KEY_UNADMITTED, /* It is unknown in a cluster that admits its machines. */
 	BK_KEY_REVOKED,
 	BK_KEY_UNDECIDED, /* The source is out of date, so the peer should retry. */
 };
@@ -111,6 +112,22 @@ enum bk_absence bk_trust_why_absent(const struct bk_trust *t,
     const uint8_t *key);
 /* Announce that a client has authenticated with `key`. */
 void bk_trust_connected(const struct bk_trust *t, const uint8_t *key);
+
+/* Learns of the connections of clients that authenticate with a key. */
+struct bk_client_observer {
+	/* Returns whether to call `closed` for this connection. */
+	bool (*opened)(void *arg, const char *address,
+	    const struct bk_peer_line *peer);
+	void (*closed)(void *arg, const char *address);
+	void *arg;
+};
+/* `observer` is NULL, or must stay valid until the next call. */
+void bk_trust_set_observer(struct bk_trust *t,
+    const struct bk_client_observer *observer);
+/* Call the observer's functions, if there is one. */
+bool bk_trust_observe_open(const struct bk_trust *t, const char *address,
+    const uint8_t *key);
+void bk_trust_observe_close(const struct bk_trust *t, const char *address);
 
 /* Wipe the key and free t, which may be NULL. */
 void bk_trust_close(struct bk_trust *t);

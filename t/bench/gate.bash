@@ -3,11 +3,13 @@
 
 gate_machines=1000
 [ -z "${BENCH_LINES-}" ] || gate_machines=20
+# A command that runs the gate, or nothing.
+beside_bookie=()
 
 start_gate() {
 	mkdir -p "$dir/gate"
-	"$bin/bk-gate" --listen "127.0.0.1:$gate_port" --ports-file "$dir/gate/ports" \
-	    --ready-fd 5 5>"$dir/gate/ready" >"$dir/gate/log" 2>&1 &
+	"${beside_bookie[@]}" "$bin/bk-gate" --listen "127.0.0.1:$gate_port" --ports-file "$dir/gate/ports" \
+	    --cluster "$gate_store" --ready-fd 5 5>"$dir/gate/ready" >"$dir/gate/log" 2>&1 &
 	await_ready gate
 	gate_pid=${pids[-1]}
 }
@@ -17,14 +19,31 @@ start_gated_server() {
 	local bookie_options=("$@")
 	reset_servers
 	BK_CONFIG=/dev/null
+	gate_store=local:$dir/store gate_port=$(t/lib/shell/free-port)
 	echo "* $("$bin/bk-bookied" --keygen "$dir/server.key")" >"$dir/peers"
-	printf '%s\n' "cluster local:$dir/store" "key-file $dir/server.key" \
-	    "peers-file $dir/peers" >"$dir/config"
+	printf '%s\n' "key-file $dir/server.key" "peers-file $dir/peers" >"$dir/config"
+	if [ -n "$behind" ]; then
+		start_gated_zookeeper
+		bookie_options+=(--cluster "bk://127.0.0.1:$gate_port")
+	else
+		echo "cluster $gate_store" >>"$dir/config"
+	fi
 	BK_CONFIG=$dir/config
 	start_bookie b1
 	bookie_port=${address#*:}
-	gate_port=$(t/lib/shell/free-port)
-	start_gate
+	[ -n "$behind" ] || start_gate
+}
+
+# The server's programs use the gate too, as they do on three servers.
+start_gated_zookeeper() {
+	local port
+	port=$(t/lib/shell/free-port)
+	start_zookeeper "$port"
+	gate_store=zk://127.0.0.1:$port/ledgers
+	"$bin/bk-ledger" cluster init --cluster "$gate_store" >/dev/null || die "cluster init"
+	printf '%s\n' "cluster bk://127.0.0.1:$gate_port" 'ensemble 1' 'write-quorum 1' \
+	    'ack-quorum 1' >>"$dir/config"
+	BK_CONFIG=$dir/config start_gate
 }
 
 # admit_sender NAME PORT: creates the machine's key, and its configuration NAME.conf.
@@ -48,9 +67,15 @@ time_gated_lines() {
 gate_trip_rows() {
 	local routes=() proxy='' port delay=0 rtt=300
 	local -A elapsed
+	# As on a real server, the gate reaches the bookie without the delay. It uses the Unix
+	# socket of an embedded cluster, and otherwise its own address for the bookie's name.
+	# shellcheck disable=SC2016 # for the inner shell
+	local beside_bookie=(unshare -rm sh -c 'mount --bind "$0" /etc/hosts && exec "$@"'
+	    "$dir/.hosts")
+	echo '127.0.0.2 localhost' >"$dir/.hosts"
 	port=$(t/lib/shell/free-port)
-	# As on a real server, the gate reaches the bookie through its Unix socket.
-	start_gated_server --advertise "127.0.0.1:$port" --listen "unix:$dir/socket"
+	start_gated_server --advertise "localhost:$port" --listen "unix:$dir/socket" \
+	    --listen "127.0.0.2:$port"
 	routes+=("$port" "$bookie_port")
 	port=$(t/lib/shell/free-port)
 	routes+=("$port" "$gate_port")
@@ -62,25 +87,39 @@ gate_trip_rows() {
 	time_gated_lines
 	while next_round 3; do
 		both_passes time_gated_lines
-		trips_row add "round trips of bk-add" "<= 14.5"
-		trips_row read "round trips of bk-read" "<= 7.5"
-		trips_row ship "round trips of bk-ship" "<= 24.5"
-		trips_row ship-named "round trips of bk-ship with %f" "<= 37.5"
+		trips_row add "${behind}round trips of bk-add" "<= 14.5"
+		trips_row read "${behind}round trips of bk-read" "<= 7.5"
+		trips_row ship "${behind}round trips of bk-ship" "<= 24.5"
+		trips_row ship-named "${behind}round trips of bk-ship with %f" "<= 37.5"
 	done
 }
 
+add_gated() { as_web bk-add "$1.web" "$dir/large"; }
+add_direct() { one_copy bk-add "$1" "$dir/large"; }
+read_gated() { as_web bk-read "$1.web"; }
+read_direct() { "$bin/bk-read" "$1"; }
+
+# bulk_row add|read DESCRIPTION: compares the medians of seven pairs. The sides take turns
+# to go first.
+bulk_row() {
+	local n side sides=(gated direct)
+	rm -f "$dir"/ms.*
+	for n in {1..7}; do
+		for side in "${sides[n % 2]}" "${sides[1 - n % 2]}"; do
+			duration "$1_$side" "large$n" >>"$dir/ms.$side"
+		done
+	done
+	compare "$2" "no gate" "$(sort -n "$dir/ms.gated" | sed -n 4p)" \
+	    "$(sort -n "$dir/ms.direct" | sed -n 4p)" "<= 1.05"
+}
+
 gate_bulk_rows() {
-	local log
-	start_gated_server
-	admit_sender web "$gate_port"
-	million_lines "$dir/large"
 	while next_round 5; do
-		log=large$round
-		compare "ms to write 108 MB" "no gate" \
-		    "$(duration as_web bk-add "$log.web" "$dir/large")" \
-		    "$(duration one_copy bk-add "$log" "$dir/large")" "<= 1.05"
-		compare "ms to read 108 MB" "no gate" "$(duration as_web bk-read "$log.web")" \
-		    "$(duration "$bin/bk-read" "$log")" "<= 1.05"
+		start_gated_server
+		admit_sender web "$gate_port"
+		million_lines "$dir/large"
+		bulk_row add "ms to write 108 MB"
+		bulk_row read "ms to read 108 MB"
 	done
 }
 
@@ -95,12 +134,13 @@ fleet_stores() {
 	done
 }
 
-# A shipper can add to its open ledger without the gate, so also wait for its session.
+# A shipper can add to its open ledger without the gate, so also wait for its session. With
+# ZooKeeper, the bookie has one too.
 fleet_resumes() {
 	local end=$((SECONDS + 300))
 	start_gate
 	until kill -USR1 "$gate_pid" && sleep 0.2 &&
-	    grep -q "\"sessions\": *$gate_machines\b" "$dir/gate/log"; do
+	    grep -q "\"sessions\": *$((gate_machines + (${#behind} > 0)))\b" "$dir/gate/log"; do
 		((SECONDS < end)) || die "some machines did not reconnect"
 	done
 	fleet_stores "$1"
@@ -123,20 +163,25 @@ gate_fleet_rows() {
 	done
 	fleet_stores first
 	while next_round 3; do
-		report "MB of the gate, $gate_machines machines" "$(gate_peak_mb)" "<= 200"
+		report "${behind}MB of the gate, $gate_machines machines" "$(gate_peak_mb)" "<= 200"
 		stop "$gate_pid"
 		began=${EPOCHREALTIME/[.,]/}
 		fleet_resumes "round$round" >/dev/null
-		report "ms until all store after a restart" \
+		report "${behind}ms until all store after a restart" \
 		    $(((${EPOCHREALTIME/[.,]/} - began) / 1000)) "<= 30000"
 	done
 }
 
 measure_gate() {
-	local gate_port gate_pid bookie_port
+	local gate_port gate_pid gate_store bookie_port
+	# The prefix of the rows for which the gate serves ZooKeeper.
+	local behind=
 	local -x BK_CONFIG
 	gate_trip_rows
 	gate_bulk_rows
+	gate_fleet_rows
+	behind='zk: '
+	gate_trip_rows
 	gate_fleet_rows
 	reset_servers
 }

@@ -27,7 +27,8 @@ create_store(const char *text)
 	const char *why;
 
 	if (bk_cluster_uri_parse(text, &uri, &why) != 0 ||
-	    bk_cluster_open(&cluster, loop) != BK_OK)
+	    (bk_cluster_open(&cluster, loop) != BK_OK &&
+		(!cluster.lacks_tree || bk_tree_init(&cluster.tree) != BK_OK)))
 		errx(1, "cannot create %s: %s", text, cluster.reason);
 	bk_cluster_close(&cluster);
 	bk_cluster_uri_fini(&uri);
@@ -51,13 +52,34 @@ add_key(FILE *peers, const char *dir, const char *file, const char *name,
 void
 gate_process_init(struct gate_process *g, const char *rights)
 {
+	gate_process_init_zookeeper(g, rights, NULL);
+}
+
+void
+gate_process_add(struct gate_process *g, const struct gate_process *first)
+{
+	*g = *first;
+	g->port = free_port();
+	(void)snprintf(g->uri, sizeof(g->uri), "bk://127.0.0.1:%d", g->port);
+	gate_process_start(g);
+}
+
+void
+gate_process_init_zookeeper(struct gate_process *g, const char *rights,
+    const char *address)
+{
 	char path[PATH_MAX];
 	FILE *peers;
 
 	*g = (struct gate_process){.port = free_port()};
 	test_dir_make(g->dir, sizeof(g->dir));
 	(void)setenv(DIR_VARIABLE, g->dir, 1);
-	(void)snprintf(g->store, sizeof(g->store), "local:%s/store", g->dir);
+	if (address != NULL)
+		(void)snprintf(g->store, sizeof(g->store), "zk://%s/ledgers",
+		    address);
+	else
+		(void)snprintf(g->store, sizeof(g->store), "local:%s/store",
+		    g->dir);
 	(void)snprintf(g->uri, sizeof(g->uri), "bk://127.0.0.1:%d", g->port);
 	create_store(g->store);
 	(void)snprintf(path, sizeof(path), "%s/peers", g->dir);

@@ -15,6 +15,14 @@
  * slow. The minimum applies even if --wait allows less time. */
 #define ATTEMPT_MIN (2 * BK_SECOND)
 #define ATTEMPT_MAX (15 * BK_SECOND)
+/* How long a single server may take to restart. */
+#define RESTART_LIMIT (600 * BK_SECOND)
+
+int64_t
+waiting_limit(const struct waiting *w)
+{
+	return (w->awaits_restart ? RESTART_LIMIT : w->o->wait);
+}
 
 int64_t
 waiting_begin(struct waiting *w)
@@ -27,9 +35,10 @@ waiting_begin(struct waiting *w)
 int64_t
 waiting_left(const struct waiting *w)
 {
-	int64_t left = w->o->wait - (bk_clock_now() - w->since);
+	int64_t limit = waiting_limit(w);
+	int64_t left = limit - (bk_clock_now() - w->since);
 
-	return (w->o->wait == BK_FOREVER ? BK_FOREVER : MAX(left, 0));
+	return (limit == BK_FOREVER ? BK_FOREVER : MAX(left, 0));
 }
 
 bool
@@ -76,5 +85,5 @@ waiting_end(struct waiting *w)
 		bk_log(BK_LOG_WARNING,
 		    "%s: continuing after a wait of %" PRId64 " s",
 		    w->o->target, (bk_clock_now() - w->since) / BK_SECOND);
-	*w = (struct waiting){.o = w->o};
+	*w = (struct waiting){.o = w->o, .awaits_restart = w->awaits_restart};
 }

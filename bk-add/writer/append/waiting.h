@@ -17,8 +17,12 @@ struct waiting {
 	 * ns. */
 	int64_t pause;
 	bool reported_lock, reported_outage;
+	/* The run has no --wait, but has opened its log through a single server's gate. */
+	bool awaits_restart;
 };
 
+/* Return the time limit of each wait, which may be BK_FOREVER or 0. */
+int64_t waiting_limit(const struct waiting *w);
 /* Record that a wait has begun, if none is in progress, without logging it.
  * Return the time after which the next attempt to open the log counts as slow.
  * The attempt may take that long even if less of the wait remains. */

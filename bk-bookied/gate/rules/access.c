@@ -136,7 +136,7 @@ static enum bk_status
 learn_visible_logs(struct check *k)
 {
 	struct bk_node names;
-	enum bk_status status = bk_named_logs_list(k->client, &names);
+	enum bk_status status = bk_tree_list(k->tree, "-bk/names", &names);
 	int64_t id;
 
 	k->peer->nvisible = 0;
@@ -217,15 +217,39 @@ rules_need_ledger(struct check *k, enum bk_right right, int64_t ledger_id,
 	return (need_found_log(k, right, log));
 }
 
+/* Require the absence of the highest missing node on `path`. ZooKeeper can check that only
+ * for a node whose parent exists. */
+static enum bk_status
+require_missing(struct check *k, const char *path)
+{
+	char parent[BK_PATH_MAX + 1] = "";
+	enum bk_status status = BK_OK;
+	size_t n;
+
+	memcpy(parent, path, (size_t)(strrchr(path, '/') - path));
+	while (*parent != '\0' &&
+	    (status = bk_node_exists(k->tree->meta, parent, BK_NO_WATCH,
+		 NULL)) == BK_ENONODE)
+		*strrchr(parent, '/') = '\0';
+	if (status != BK_OK && status != BK_ENONODE)
+		return (status);
+	n = strlen(parent) + 1;
+	(void)snprintf(parent, sizeof(parent), "%.*s",
+	    (int)(n + strcspn(path + n, "/")), path);
+	status = bk_meta_call_require(k->call, parent, NULL);
+	return (status == BK_OK ? BK_ENONODE : status);
+}
+
 enum bk_status
 rules_fetch(struct check *k, const char *path, struct bk_node *node)
 {
 	enum bk_status status =
 	    bk_node_get(k->tree->meta, path, BK_NO_WATCH, node);
 
-	if (k->nops > 0 && (status == BK_OK || status == BK_ENONODE) &&
-	    bk_meta_call_require(k->call, path,
-		status == BK_OK ? &node->stat : NULL) != BK_OK) {
+	if (k->nops > 0 && status == BK_ENONODE)
+		return (require_missing(k, path));
+	if (k->nops > 0 && status == BK_OK &&
+	    bk_meta_call_require(k->call, path, &node->stat) != BK_OK) {
 		bk_node_fini(node);
 		return (BK_ENOMEM);
 	}

@@ -49,7 +49,7 @@ check_number_of_logs(struct check *k)
 	status = bk_node_exists(k->tree->meta, path, BK_NO_WATCH, &all);
 	if (status != BK_OK || all.nchildren < limit)
 		return (status == BK_ENONODE ? BK_OK : status);
-	status = bk_named_logs_list(k->client, &names);
+	status = bk_tree_list(k->tree, "-bk/names", &names);
 	for (size_t i = 0; i < names.nchildren; i++)
 		n += rules_may(k->peer, BK_MAY_ADD, names.children[i]);
 	bk_node_fini(&names);

@@ -13,12 +13,15 @@
 #define OPS_MAX 4
 
 struct rules_peer *
-rules_peer_new(struct bk_runtime *runtime, struct bk_server_conn *conn)
+rules_peer_new(const struct bk_tree *tree, struct bk_client *client,
+    struct bk_server_conn *conn)
 {
 	struct rules_peer *peer = malloc(sizeof(*peer));
 
 	if (peer != NULL)
-		*peer = (struct rules_peer){.runtime = runtime, .conn = conn};
+		*peer = (struct rules_peer){.tree = tree,
+		    .client = client,
+		    .conn = conn};
 	return (peer);
 }
 
@@ -253,10 +256,9 @@ enum bk_status
 rules_check(struct rules_peer *peer, struct bk_meta_call *call,
     char why[RULES_WHY])
 {
-	struct bk_runtime *runtime = peer->runtime;
 	struct check k = {.peer = peer,
-	    .tree = &runtime->tree,
-	    .client = &runtime->client,
+	    .tree = peer->tree,
+	    .client = peer->client,
 	    .call = call,
 	    .why = why};
 
@@ -303,16 +305,21 @@ hide_other_logs(struct rules_peer *peer, struct bk_meta_reply *reply)
 	const char **names = (const char **)reply->children;
 	size_t n = 0;
 
-	for (size_t i = 0; i < reply->nchildren; i++)
-		if (rules_may_see(peer, names[i]))
-			names[n++] = names[i];
+	for (size_t i = 0; i < reply->nchildren; i++) {
+		const char *name = names[i];
+
+		if (rules_may_see(peer, name)) {
+			names[i] = names[n];
+			names[n++] = name;
+		}
+	}
 	reply->nchildren = n;
 }
 
 static void
 note_creation(struct rules_peer *peer, const char *path, struct bk_bytes data)
 {
-	struct target t = rules_target(&peer->runtime->tree, path);
+	struct target t = rules_target(peer->tree, path);
 
 	if (t.kind == TARGET_CHAIN || t.kind == TARGET_LEDGER)
 		rules_note_used(peer, t.id);
@@ -335,7 +342,7 @@ rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
 				    call->ops[i].data);
 		return;
 	}
-	t = rules_target(&peer->runtime->tree, call->path);
+	t = rules_target(peer->tree, call->path);
 	if (call->kind == BK_META_CALL_CREATE && t.kind == TARGET_ID_PREFIX)
 		rules_note_drawn(peer, t.id, reply->path);
 	else if (call->kind == BK_META_CALL_CREATE)
@@ -351,7 +358,7 @@ rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
 bool
 rules_allow_event(struct rules_peer *peer, const char *path)
 {
-	struct target t = rules_target(&peer->runtime->tree, path);
+	struct target t = rules_target(peer->tree, path);
 	const char *log = t.kind == TARGET_NAME ? t.name : NULL;
 
 	if (belongs_to_chain(t.kind))

@@ -16,10 +16,11 @@
 
 struct rules_peer; /* The state of one connection. */
 
-/* `conn` must be authenticated, and stay connected until rules_peer_free(). Its rights
+/* The rules use `tree` for all reads and writes, and `client` to reach the bookies.
+ * `conn` must be authenticated, and stay connected until rules_peer_free(). Its rights
  * may change at any time. Returns NULL when out of memory. */
-struct rules_peer *rules_peer_new(struct bk_runtime *runtime,
-    struct bk_server_conn *conn);
+struct rules_peer *rules_peer_new(const struct bk_tree *tree,
+    struct bk_client *client, struct bk_server_conn *conn);
 void rules_peer_free(struct rules_peer *peer);
 /* Return the bytes of the names that are cached for a peer, which may be NULL. */
 size_t rules_peer_size(const struct rules_peer *peer);
@@ -41,8 +42,8 @@ size_t rules_peer_size(const struct rules_peer *peer);
 enum bk_status rules_check(struct rules_peer *peer, struct bk_meta_call *call,
     char why[RULES_WHY]);
 
-/* Inspect the result of a call that has succeeded. This must not block. It may remove
- * names from reply->children, whose array is writable. */
+/* Inspect the result of a call that has succeeded. This must not block. It may hide
+ * names in reply->children. It only reorders the array, whose owner frees each name. */
 void rules_filter(struct rules_peer *peer, const struct bk_meta_call *call,
     struct bk_meta_reply *reply);
 

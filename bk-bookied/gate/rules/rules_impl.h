@@ -7,7 +7,8 @@
 #include "meta/ledger/tree.h"
 
 struct rules_peer {
-	struct bk_runtime *runtime;
+	const struct bk_tree *tree;
+	struct bk_client *client;
 	struct bk_server_conn *conn;
 	struct known_log *logs; /* The names of chains, by id. */
 	size_t log_bytes;       /* Their size. */

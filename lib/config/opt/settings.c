@@ -138,6 +138,8 @@ const struct bk_setting bk_settings[] = {
     {"scrub-every", "14d", "bk-bookied",
 	"interval in which a bookie verifies the checksums of all its files",
 	BK_OPT_TIME, 0, 0},
+    {"servers", "none", "bk-gate",
+	"the cluster's gates, which its clients learn", BK_OPT_TEXT, 0, 0},
     {"session-timeout", "10s; hub 5s", "bk-bookied hub-relay",
 	"time without contact after which ZooKeeper ends a daemon's session",
 	BK_OPT_TIME, BK_SECOND, 3600 * BK_SECOND},

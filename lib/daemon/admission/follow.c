@@ -13,6 +13,9 @@
 #define CHECK_INTERVAL BK_SECOND
 /* The list counts as current for this long after the store's last response. */
 #define CURRENT_FOR (3 * BK_SECOND)
+/* A gate uses its list only for this long after that response. Its session lasts longer,
+ * so "revoke" sees every gate that accepts admitted keys. */
+#define GATE_USES_FOR (6 * BK_SECOND)
 
 struct bk_admission {
 	struct bk_tree tree;
@@ -28,9 +31,11 @@ struct bk_admission {
 	struct bk_fiber *fiber;
 	struct bk_event wakeup;
 	uint64_t session; /* The session that has created `confirmation`. */
+	uint64_t seen_in; /* The latest session in which the node existed. */
 	uint64_t zxid; /* The last change of the node that is fully handled. */
 	/* When the list was last known to be current, or 0. */
 	int64_t checked_at;
+	bool is_gate;
 	bool is_watching;
 	bool is_unused; /* The metadata store has no list. */
 	bool is_stale;  /* `list` has revocations that are not fully handled. */
@@ -45,10 +50,16 @@ by_key(const void *a, const void *b)
 	    ((const struct bk_peer_line *)b)->key, BK_PUBLIC_KEY));
 }
 
-static const struct bk_peer_line *
-find(void *arg, const uint8_t *key)
+static bool
+was_checked_within(const struct bk_admission *a, int64_t ns)
 {
-	const struct bk_admission *a = arg;
+	return (a->checked_at != 0 &&
+	    bk_meta_now(a->tree.meta) - a->checked_at < ns);
+}
+
+static const struct bk_peer_line *
+find_peer(const struct bk_admission *a, const uint8_t *key)
+{
 	struct bk_peer_line wanted = {0};
 
 	memcpy(wanted.key, key, BK_PUBLIC_KEY);
@@ -57,16 +68,29 @@ find(void *arg, const uint8_t *key)
 		NULL);
 }
 
+/* A gate that returns from an outage must not serve a key that was revoked meanwhile. */
+static const struct bk_peer_line *
+find(void *arg, const uint8_t *key)
+{
+	const struct bk_admission *a = arg;
+
+	if (a->is_gate && !was_checked_within(a, GATE_USES_FOR))
+		return (NULL);
+	return (find_peer(a, key));
+}
+
 static enum bk_absence
 why_absent(void *arg, const uint8_t *key)
 {
 	const struct bk_admission *a = arg;
-	bool is_current = a->checked_at != 0 &&
-	    bk_meta_now(a->tree.meta) - a->checked_at < CURRENT_FOR;
+	bool is_current = was_checked_within(a, CURRENT_FOR);
 
 	if (bk_admitted_is_revoked(&a->list, key))
 		return (BK_KEY_REVOKED);
-	return (is_current || a->is_unused ? BK_KEY_UNKNOWN : BK_KEY_UNDECIDED);
+	if (!is_current && !a->is_unused)
+		return (BK_KEY_UNDECIDED);
+	return (
+	    a->is_unused && !a->is_gate ? BK_KEY_UNKNOWN : BK_KEY_UNADMITTED);
 }
 
 /* The first connection with a machine's new key revokes its older keys. */
@@ -74,7 +98,7 @@ static void
 on_connected(void *arg, const uint8_t *key)
 {
 	struct bk_admission *a = arg;
-	const struct bk_peer_line *peer = find(a, key);
+	const struct bk_peer_line *peer = find_peer(a, key);
 	size_t before = a->list.nrevoked;
 
 	if (peer != NULL)
@@ -102,7 +126,7 @@ static enum bk_status
 make_peer(struct bk_admission *a, const struct bk_admitted_key *k,
     struct bk_peer_line *peer)
 {
-	const struct bk_peer_line *old = find(a, k->key);
+	const struct bk_peer_line *old = find_peer(a, k->key);
 	char text[BK_ADMITTED_RIGHTS_MAX + 1];
 	const char *ignored;
 
@@ -185,6 +209,13 @@ announce(struct bk_admission *a)
 	return (status);
 }
 
+/* A store may answer the first read before it reports its session. */
+static bool
+is_announced(const struct bk_admission *a)
+{
+	return (a->session != 0 && a->session == bk_meta_session(a->tree.meta));
+}
+
 static enum bk_status
 confirm(struct bk_admission *a)
 {
@@ -199,39 +230,69 @@ confirm(struct bk_admission *a)
 	return (status);
 }
 
+/* Only a revocation removes a key, so a store that lacks a known key has gone back in time.
+ * Bookies and hubs may be on any machine, and therefore restore only revocations. */
 static enum bk_status
-add_revocations(void *arg, struct bk_admitted *stored)
+add_known(void *arg, struct bk_admitted *stored)
 {
-	return (bk_admitted_take_revocations(stored,
-	    &((struct bk_admission *)arg)->list));
+	const struct bk_admission *a = arg;
+
+	return (a->is_gate ? bk_admitted_merge(stored, &a->list) :
+			     bk_admitted_take_revocations(stored, &a->list));
 }
 
-/* Enforce the stored list together with the known revocations, and store those that
- * it lacks. */
+/* Enforce the stored list together with what this daemon knows, and store what the list
+ * lacks. */
 static enum bk_status
 adopt(struct bk_admission *a)
 {
 	struct bk_admitted fresh;
 	enum bk_status status = bk_admitted_read(&a->tree, &fresh);
-	size_t stored = fresh.nrevoked;
+	size_t nrevoked = fresh.nrevoked, nkeys;
 
-	if ((status != BK_OK && status != BK_ENONODE) ||
-	    (status = add_revocations(a, &fresh)) != BK_OK) {
+	if (status == BK_OK || status == BK_ENONODE)
+		status = bk_admitted_take_revocations(&fresh, &a->list);
+	nkeys = fresh.nkeys;
+	if (status != BK_OK || (status = add_known(a, &fresh)) != BK_OK) {
 		bk_admitted_fini(&fresh);
 		return (status);
 	}
+	for (size_t i = nkeys; i < fresh.nkeys; i++)
+		bk_log(BK_LOG_NOTICE,
+		    "admits %s again, because the metadata has lost its key",
+		    fresh.keys[i].name);
 	bk_admitted_fini(&a->list);
 	a->list = fresh;
 	a->is_stale = false;
+	a->checked_at = bk_meta_now(a->tree.meta);
 	if ((status = enforce(a)) != BK_OK)
 		return (status);
-	a->checked_at = bk_meta_now(a->tree.meta);
-	if (a->list.nrevoked > stored) {
-		status =
-		    bk_admitted_update(&a->tree, add_revocations, a, &fresh);
+	if (a->list.nrevoked > nrevoked || a->list.nkeys > nkeys) {
+		status = bk_admitted_update(&a->tree, add_known, a, &fresh);
 		bk_admitted_fini(&fresh);
 	}
 	return (status);
+}
+
+/* The list was deleted during this session, so the cluster is being destroyed, and nothing
+ * may be written back. Only the revocations outlast the cluster. */
+static enum bk_status
+forget_keys(struct bk_admission *a)
+{
+	struct bk_admitted rest = {0};
+	enum bk_status status;
+
+	a->session = 0;
+	a->checked_at = bk_meta_now(a->tree.meta);
+	if (a->list.nkeys == 0)
+		return (BK_OK);
+	if ((status = bk_admitted_take_revocations(&rest, &a->list)) != BK_OK) {
+		bk_admitted_fini(&rest);
+		return (status);
+	}
+	bk_admitted_fini(&a->list);
+	a->list = rest;
+	return (enforce(a));
 }
 
 static enum bk_status
@@ -251,7 +312,11 @@ check(struct bk_admission *a)
 	a->is_unused = !exists && a->list.nkeys + a->list.nrevoked == 0;
 	if (a->is_unused)
 		return (BK_OK);
-	if (exists && a->session != bk_meta_session(a->tree.meta)) {
+	if (exists)
+		a->seen_in = bk_meta_session(a->tree.meta);
+	else if (a->seen_in != 0 && a->seen_in == bk_meta_session(a->tree.meta))
+		return (forget_keys(a));
+	if (exists && !is_announced(a)) {
 		announced = announce(a);
 	} else if (exists && stat.modified_zxid == a->zxid && !a->is_stale) {
 		a->checked_at = bk_meta_now(a->tree.meta);
@@ -315,8 +380,8 @@ struct bk_admission *
 bk_admission_follow(struct bk_meta *meta, const char *root,
     struct bk_trust *trust, const char *kind, const char *id, const char *dir)
 {
-	bool is_exposed =
-	    strcmp(meta->kind, "zookeeper") == 0 && strcmp(kind, "gate") != 0;
+	bool is_gate = strcmp(kind, "gate") == 0;
+	bool is_exposed = strcmp(meta->kind, "zookeeper") == 0 && !is_gate;
 	struct bk_admission *a;
 
 	if (trust == NULL || bk_trust_file(trust) == NULL || is_exposed)
@@ -339,6 +404,7 @@ bk_admission_follow(struct bk_meta *meta, const char *root,
 	     (p = strchr(p, '/')) != NULL;)
 		*p = '_';
 	a->trust = trust;
+	a->is_gate = is_gate;
 	load_files(a, dir);
 	a->source = (struct bk_key_source){find, why_absent, on_connected, a};
 	bk_trust_set_source(trust, &a->source);

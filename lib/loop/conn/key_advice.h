@@ -1,6 +1,8 @@
-/* key_advice.h - records where the servers list their clients' keys, for error messages. */
+/* key_advice.h - records how this process reports that a server has refused its key. */
 #ifndef BK_KEY_ADVICE_H
 #define BK_KEY_ADVICE_H
+
+#include "base/log/log.h"
 
 #include <stdbool.h>
 
@@ -8,5 +10,10 @@
 void bk_advise_admission(void);
 /* Return whether a refusal should name that command instead of a peers file. */
 bool bk_advises_admission(void);
+
+/* Note that this process tries requests for which its key may lack the right. */
+void bk_expect_refusals(void);
+/* Return the severity with which to log such a refusal: `usual`, unless it is expected. */
+enum bk_severity bk_refusal_severity(enum bk_severity usual);
 
 #endif

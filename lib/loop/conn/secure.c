@@ -85,7 +85,14 @@ refuse_key(struct bk_secure *s)
 	char key[BK_PUBLIC_KEY_TEXT];
 
 	bk_public_key_print(bk_channel_peer(s->channel), key);
-	if (how->accepts)
+	/* A line in the peers file would have all rights, and could not be revoked. */
+	if (how->accepts &&
+	    bk_trust_why_absent(how->trust, bk_channel_peer(s->channel)) ==
+		BK_KEY_UNADMITTED)
+		(void)bk_secure_refuse(s,
+		    "unknown peer key %s; admit its machine with 'bk-server admit'",
+		    key);
+	else if (how->accepts)
 		(void)bk_secure_refuse(s,
 		    "unknown peer key; to accept it, choose a NAME for "
 		    "the peer and add this line to %s: NAME %s",
@@ -205,11 +212,12 @@ reject_key(struct bk_secure *s, struct bk_bytes frame)
 	case BK_KEY_UNDECIDED:
 		/* A client retries if the connection closes without a refusal. */
 		return (bk_secure_refuse(s,
-		    "unknown peer key, and the list of admitted keys is not current; the peer will retry"));
+		    "cannot check the peer's key, because the list of admitted keys is not current; the peer will retry"));
 	case BK_KEY_REVOKED:
 		(void)bk_secure_refuse(s, REVOKED);
 		break;
 	case BK_KEY_UNKNOWN:
+	case BK_KEY_UNADMITTED:
 		refuse_key(s);
 		break;
 	}
@@ -266,6 +274,8 @@ on_client_frame(struct bk_secure *s, struct bk_bytes frame)
 	s->stage = OPEN;
 	s->epoch = bk_trust_epoch(s->how->trust);
 	bk_trust_connected(s->how->trust, bk_channel_peer(s->channel));
+	s->is_observed = bk_trust_observe_open(s->how->trust, s->how->name,
+	    bk_channel_peer(s->channel));
 	return (false);
 }
 
@@ -644,6 +654,8 @@ bk_secure_free(struct bk_secure *s)
 {
 	if (s == NULL)
 		return;
+	if (s->is_observed)
+		bk_trust_observe_close(s->how->trust, s->how->name);
 	bk_channel_free(s->channel);
 	bk_tls_free(s->tls);
 	bk_inq_fini(&s->wire);
@@ -667,9 +679,14 @@ bk_secure_is_plain(const struct bk_secure *s)
 const uint8_t *
 bk_secure_peer(const struct bk_secure *s)
 {
-	return (s->stage == OPEN && s->tls == NULL ?
-		bk_channel_peer(s->channel) :
-		NULL);
+	const uint8_t *key = s->tls == NULL && s->channel != NULL ?
+	    bk_channel_peer(s->channel) :
+	    NULL;
+	/* A server proves its key before it can reject the client's. */
+	bool was_rejected = key != NULL && s->stage == REFUSED &&
+	    !s->how->accepts && is_trusted(s);
+
+	return (s->stage == OPEN || was_rejected ? key : NULL);
 }
 
 const char *

@@ -14,7 +14,8 @@ struct bk_secure {
 	struct bk_channel *channel;
 	struct bk_tls_session *tls; /* NULL until START_TLS has succeeded. */
 	enum { START, HANDSHAKE, OPEN, PLAIN, REFUSED } stage;
-	uint64_t epoch; /* bk_trust_epoch() when the client was accepted. */
+	uint64_t epoch;   /* bk_trust_epoch() when the client was accepted. */
+	bool is_observed; /* See bk_trust_observe_open(). */
 	/* Encrypted input that `channel` has not decrypted yet. */
 	struct bk_inq wire;
 	/* Handshake messages or encrypted data that are not yet sent. */

@@ -201,8 +201,8 @@ denial_status(struct bk_link *link)
 		       "authenticated peers; set --tls-ca or --key-file, or "
 		       "extend the rights of this host's 'plain' line");
 	if (!link->denial_logged)
-		bk_log(BK_LOG_WARNING, "bookie %s: %s", link->peer->id,
-		    link->peer->refusal);
+		bk_log(bk_refusal_severity(BK_LOG_WARNING), "bookie %s: %s",
+		    link->peer->id, link->peer->refusal);
 	link->denial_logged = true;
 	bk_access_explain_denial();
 	return (is_known ? BK_EACCESS : BK_ESASL);

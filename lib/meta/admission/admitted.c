@@ -202,3 +202,23 @@ bk_admitted_decode(struct bk_bytes text, struct bk_admitted *l)
 		bk_admitted_fini(l);
 	return (status);
 }
+
+enum bk_status
+bk_admitted_merge(struct bk_admitted *l, const struct bk_admitted *saved)
+{
+	enum bk_status status = bk_admitted_take_revocations(l, saved);
+	size_t ncurrent = l->nkeys;
+
+	for (size_t i = 0; status == BK_OK && i < saved->nkeys; i++) {
+		const struct bk_admitted current = {.keys = l->keys,
+		    .nkeys = ncurrent};
+		const struct bk_admitted_key *k = &saved->keys[i];
+
+		if (!bk_admitted_is_revoked(l, k->key) &&
+		    bk_admitted_find(&current, k->key) == NULL &&
+		    bk_admitted_newest(&current, k->name) == NULL &&
+		    bk_admitted_overlap(&current, k->name) == NULL)
+			status = bk_admitted_add(l, k->name, k->key, k->rights);
+	}
+	return (status);
+}

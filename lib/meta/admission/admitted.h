@@ -64,6 +64,10 @@ enum bk_status bk_admitted_revoke(struct bk_admitted *l, const char *name,
 /* Apply the revocations of `from` to l. */
 enum bk_status bk_admitted_take_revocations(struct bk_admitted *l,
     const struct bk_admitted *from);
+/* Do that, and add the keys of the machines that l lacks, unless their logs would overlap
+ * those of a machine in l. */
+enum bk_status bk_admitted_merge(struct bk_admitted *l,
+    const struct bk_admitted *saved);
 
 /* The functions below are in admitted_store.c. */
 

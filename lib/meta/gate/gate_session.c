@@ -16,9 +16,10 @@
 #define DEFAULT_TIMEOUT (10 * BK_SECOND)
 #define OUTAGE_TICK (250 * BK_MS)
 /* The bounds of the time that an attempt may pass without a response. It doubles with
- * each attempt that times out. */
+ * each round of attempts that ends with a timeout. */
 #define ATTEMPT_MIN (4 * BK_SECOND)
 #define ATTEMPT_MAX (16 * BK_SECOND)
+#define SHORT_ATTEMPT BK_SECOND
 
 static void process_input(void *arg);
 
@@ -62,6 +63,53 @@ is_final(const struct meta_gate *m)
 	return (m->cause != BK_ETOOMANY || m->connect_deadline != BK_FOREVER);
 }
 
+static size_t
+count_gates(const struct meta_gate *m)
+{
+	size_t n = 0;
+
+	for (const char *p = m->hosts.list; *p != '\0'; p++)
+		n += *p == ',';
+	return (MAX(n, 1));
+}
+
+/* Return whether the current attempt is the last before each gate is tried again. */
+static bool
+ends_round(const struct meta_gate *m)
+{
+	return (m->attempts % count_gates(m) == 0);
+}
+
+static bool
+has_answered(const struct meta_gate *m)
+{
+	return (
+	    m->dialer.conn != NULL && bk_conn_peer_key(m->dialer.conn) != NULL);
+}
+
+/* If the current gate has completed its handshake, record that it runs. */
+static void
+note_running(struct meta_gate *m)
+{
+	uint64_t bit = (uint64_t)1 << (m->attempts % count_gates(m) % 64);
+
+	if (!has_answered(m) || (m->running & bit) != 0)
+		return;
+	m->running |= bit;
+	m->handshake = bk_clock_now() - m->dialed;
+}
+
+/* Return the time to add to the deadlines. If most of several gates run without serving,
+ * ZooKeeper is probably electing a leader. */
+static int64_t
+extra_time(const struct meta_gate *m)
+{
+	size_t n = count_gates(m),
+	       running = (size_t)__builtin_popcountll(m->running);
+
+	return (n > 1 && running > n / 2 ? m->election_grace : 0);
+}
+
 /* Abandon the connection or attempt, and schedule the next. */
 static void
 disconnect(struct meta_gate *m, enum bk_status cause, const char *why)
@@ -72,13 +120,26 @@ disconnect(struct meta_gate *m, enum bk_status cause, const char *why)
 	(void)snprintf(m->reason, sizeof(m->reason), "gate %s: %s", m->host,
 	    why);
 	m->is_welcome = false;
+	if (!was_welcome)
+		note_running(m);
 	bk_dialer_close(&m->dialer);
-	bk_dialer_back_off(&m->dialer);
+	if (ends_round(m))
+		bk_dialer_back_off(&m->dialer);
+	/* After an election, the session lasts for only one more timeout. */
+	if (extra_time(m) > 0)
+		m->dialer.due =
+		    MIN(m->dialer.due, bk_clock_now() + m->timeout / 8);
+	/* A ticket becomes invalid if a key is renewed. A new session must then wait until a
+	 * lost write can no longer take effect. */
+	if (cause == BK_ESESSION &&
+	    (!m->has_lost_write || bk_clock_now() >= m->ticket_end))
+		m->ticket_len = 0;
 	bk_buf_fini(&m->input);
 	bk_timer_set(m->tick, 0);
 	bk_gate_recall(m);
 	if (was_welcome) {
 		m->lease_end = m->heard + m->timeout;
+		m->ticket_end = bk_clock_now() + 2 * m->timeout;
 		bk_meta_report_state(&m->q, BK_META_CONNECTING, cause,
 		    m->reason);
 	} else if (is_final(m)) {
@@ -92,13 +153,11 @@ disconnect(struct meta_gate *m, enum bk_status cause, const char *why)
 static void
 connect_next(struct meta_gate *m)
 {
-	size_t len = strcspn(m->next_host, ",");
 	char address[sizeof("tcp://") + sizeof(m->host)];
 
-	(void)snprintf(m->host, sizeof(m->host), "%.*s", (int)len,
-	    m->next_host);
-	m->next_host =
-	    m->next_host[len] == ',' ? m->next_host + len + 1 : m->hosts;
+	bk_gate_hosts_next(&m->hosts, m->host, sizeof(m->host));
+	m->dialed = bk_clock_now();
+	m->attempts++;
 	(void)snprintf(address, sizeof(address), "tcp://%s", m->host);
 	if (bk_dialer_connect_address(&m->dialer, address) == -1)
 		disconnect(m, BK_ESTORE, strerror(errno));
@@ -181,10 +240,18 @@ on_welcome(struct meta_gate *m, const struct bk_gate_frame *f)
 	    sizeof(m->q.base.keep_time));
 	(void)strlcpy(m->q.base.keep_size, f->keep_size,
 	    sizeof(m->q.base.keep_size));
+	m->q.base.ensemble = f->ensemble;
+	m->q.base.write_quorum = f->write_quorum;
+	m->q.base.ack_quorum = f->ack_quorum;
 	m->is_welcome = true;
 	m->connect_deadline = BK_FOREVER;
 	m->attempt_timeout = ATTEMPT_MIN;
+	m->has_lost_write = false;
+	m->attempts = 0;
+	m->running = 0;
 	m->lease_end = 0;
+	bk_gate_hosts_learn(&m->hosts, f->servers);
+	bk_timer_set(m->tick, 0);
 	bk_dialer_reset(&m->dialer);
 	bk_gate_send_calls(m);
 	bk_watches_fire_all(&m->watches, BK_WATCH_SESSION);
@@ -199,7 +266,9 @@ static bool
 handle(struct meta_gate *m, const struct bk_gate_frame *f)
 {
 	if (f->type == BK_GATE_ERROR) {
-		disconnect(m, f->status, f->why);
+		disconnect(m,
+		    f->status == BK_EUNREACHABLE ? BK_ESTORE : f->status,
+		    f->why);
 	} else if (f->type == BK_GATE_HEARTBEAT) {
 		return (true);
 	} else if (!m->is_welcome) {
@@ -260,13 +329,15 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 {
 	struct meta_gate *m = arg;
 	char text[sizeof(m->reason) - sizeof(m->host) - 8];
+	/* A learnt address may now belong to another cluster, whose refusal means nothing. */
+	bool is_refused =
+	    why == BK_CONN_REFUSED && (!m->hosts.is_learnt || has_answered(m));
 
 	(void)strlcpy(text, what, sizeof(text));
 	bk_meta_enter(&m->q);
 	process_input(m);
 	if (!m->q.closed && m->dialer.conn != NULL)
-		disconnect(m, why == BK_CONN_REFUSED ? BK_EACCESS : BK_ESTORE,
-		    text);
+		disconnect(m, is_refused ? BK_EACCESS : BK_ESTORE, text);
 	bk_meta_leave(&m->q);
 }
 
@@ -280,12 +351,21 @@ is_silent(struct meta_gate *m, int64_t now, int64_t limit)
 	return (now - m->heard > limit);
 }
 
+/* A gate renews a ZooKeeper session every fifth of its timeout, which leaves at least
+ * another fifth for the move to the next gate. */
 static void
 check_connection(struct meta_gate *m, int64_t now)
 {
-	if (is_silent(m, now, m->timeout * 2 / 3))
+	int64_t limit =
+	    m->q.base.serves_embedded ? m->timeout * 2 / 3 : m->timeout * 3 / 5;
+
+	if (is_silent(m, now, limit)) {
 		disconnect(m, BK_ETIMEOUT, "no response");
-	else if (now - m->spoke >= m->timeout / 4)
+		return;
+	}
+	bk_timer_set(m->tick,
+	    MIN(m->timeout / 7, m->heard + limit - now + BK_MS));
+	if (now - m->spoke >= m->timeout / 4)
 		bk_gate_send(m,
 		    &(struct bk_gate_frame){.type = BK_GATE_HEARTBEAT});
 }
@@ -311,15 +391,34 @@ report_outage(struct meta_gate *m, int64_t now)
 	}
 }
 
+/* Return whether to give up early on a gate that has not answered. A dead machine must not
+ * delay each new program, nor keep a client from its session after an election. */
+static bool
+should_skip(const struct meta_gate *m, int64_t now)
+{
+	size_t n = count_gates(m);
+	bool is_hurried = m->session == 0 ?
+	    m->attempts <= n :
+	    m->running != 0 && now < m->ticket_end + BK_META_ELECTION_GRACE;
+	bool is_waiting = !bk_dialer_is_idle(&m->dialer) &&
+	    !bk_dial_is_resolving(m->dialer.dial) && !has_answered(m);
+
+	return (n > 1 && is_hurried && is_waiting &&
+	    now - MAX(m->dialed, m->heard) > SHORT_ATTEMPT + 2 * m->handshake);
+}
+
 static void
 check_attempt(struct meta_gate *m, int64_t now)
 {
 	/* A slow lookup or handshake that makes progress gets more time. */
 	bool is_progressing = bk_dial_is_resolving(m->dialer.dial) ||
 	    (m->dialer.conn != NULL && !is_silent(m, now, ATTEMPT_MIN / 2));
+	int64_t overdue;
 
-	if (now >= m->connect_deadline &&
-	    (!is_progressing || now - m->connect_deadline > ATTEMPT_MAX)) {
+	note_running(m);
+	overdue = now - m->connect_deadline;
+	if (overdue >= extra_time(m) &&
+	    (!is_progressing || overdue > extra_time(m) + ATTEMPT_MAX)) {
 		if (m->dialer.conn != NULL || *m->reason == '\0')
 			disconnect(m, BK_ESTORE, "no response");
 		bk_dialer_close(&m->dialer);
@@ -330,7 +429,11 @@ check_attempt(struct meta_gate *m, int64_t now)
 		connect_next(m);
 	} else if (m->dialer.conn != NULL &&
 	    is_silent(m, now, m->attempt_timeout)) {
-		m->attempt_timeout = MIN(2 * m->attempt_timeout, ATTEMPT_MAX);
+		if (ends_round(m))
+			m->attempt_timeout =
+			    MIN(2 * m->attempt_timeout, ATTEMPT_MAX);
+		disconnect(m, BK_ETIMEOUT, "no response");
+	} else if (should_skip(m, now)) {
 		disconnect(m, BK_ETIMEOUT, "no response");
 	}
 }
@@ -345,7 +448,6 @@ tick(void *arg)
 	if (m->has_failed) {
 		bk_gate_expire_calls(m, BK_FOREVER, m->cause);
 	} else if (m->is_welcome) {
-		bk_timer_set(m->tick, m->timeout / 7);
 		check_connection(m, now);
 	} else {
 		int64_t pause = m->dialer.due - now;
@@ -357,7 +459,7 @@ tick(void *arg)
 			report_outage(m, now);
 		/* The deadline of the first connection also ends the calls. */
 		if (m->connect_deadline == BK_FOREVER)
-			bk_gate_expire_calls(m, now,
+			bk_gate_expire_calls(m, now - extra_time(m),
 			    m->cause == BK_EACCESS ? BK_EACCESS : BK_ESTORE);
 	}
 	bk_meta_leave(&m->q);
@@ -396,9 +498,12 @@ bk_gate_start(struct meta_gate *m, const char *hosts,
 		.envelope = &bk_gate_envelope,
 		.name = m->host,
 		.strict = true}};
-	m->next_host = m->hosts = strdup(hosts);
+	m->election_grace =
+	    wait == BK_META_TIMEOUT ? BK_META_ELECTION_GRACE : 0;
 	m->tick = bk_timer_new(m->q.loop, tick, m);
-	if (m->hosts == NULL || m->tick == NULL || sodium_init() == -1)
+	if (m->tick == NULL || sodium_init() == -1 ||
+	    bk_gate_hosts_init(&m->hosts, hosts,
+		bk_trust_file(config->trust)) != BK_OK)
 		return (BK_ENOMEM);
 	bk_timer_set(m->tick, 0);
 	return (BK_OK);

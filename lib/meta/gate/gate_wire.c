@@ -4,6 +4,9 @@
 #include <stdlib.h>
 
 enum { IS_EMBEDDED = 1, IS_LOADING = 2, IS_APPEND_ONLY = 4 };
+enum { WANTS_SESSION = 1 };
+enum { IS_LEADER = 1, IS_FOLLOWER = 2, IS_STANDALONE = 4 };
+enum { KNOWS_DIGESTS = 8, IS_MISMATCHED = 16, KNOWS_LEARNERS = 32 };
 /* The smallest encoded sizes of a text and of an operation of a multi. */
 enum { TEXT_MIN = 1, OP_MIN = 11 };
 
@@ -119,6 +122,28 @@ put_reply(struct writer *w, const struct bk_meta_reply *r)
 		put_text(w, r->children[i]);
 }
 
+static void
+put_report(struct writer *w, const struct bk_gate_frame *f)
+{
+	const struct bk_zk_digests *d = &f->digests;
+
+	put_number(w, f->version, 2);
+	put_text(w, f->servers);
+	put_number(w, f->store, 1);
+	put_text(w, f->why);
+	put_number(w,
+	    (d->is_leader ? IS_LEADER : 0U) |
+		(d->is_follower ? IS_FOLLOWER : 0U) |
+		(d->is_standalone ? IS_STANDALONE : 0U) |
+		(d->are_known ? KNOWS_DIGESTS : 0U) |
+		(d->mismatched ? IS_MISMATCHED : 0U) |
+		(d->are_learners_known ? KNOWS_LEARNERS : 0U),
+	    1);
+	put_number(w, d->learners, 2);
+	put_number(w, d->quorum_size, 2);
+	put_number(w, d->session, 8);
+}
+
 int
 bk_gate_encode(const struct bk_gate_frame *f, struct bk_buf *out)
 {
@@ -143,7 +168,17 @@ bk_gate_encode(const struct bk_gate_frame *f, struct bk_buf *out)
 		put_number(&w, f->nbookies, 4);
 		put_text(&w, f->keep_time);
 		put_text(&w, f->keep_size);
+		put_number(&w, f->ensemble, 4);
+		put_number(&w, f->write_quorum, 4);
+		put_number(&w, f->ack_quorum, 4);
+		put_text(&w, f->servers);
 	}
+	if (f->type == BK_GATE_PROBE) {
+		put_number(&w, f->version, 2);
+		put_number(&w, f->digests.wants_session ? WANTS_SESSION : 0, 1);
+	}
+	if (f->type == BK_GATE_REPORT)
+		put_report(&w, f);
 	if (f->type == BK_GATE_CALL)
 		put_call(&w, f->call);
 	if (f->type == BK_GATE_REPLY || f->type == BK_GATE_ERROR) {
@@ -294,10 +329,9 @@ get_reply(struct bk_cursor *c, struct bk_meta_reply *r)
 static void
 get_greeting(struct bk_cursor *c, struct bk_gate_frame *f)
 {
-	f->version = bk_cursor_u16(c);
 	f->timeout_ms = bk_cursor_u32(c);
 	f->ticket = get_bytes(c);
-	c->failed |= f->version == 0 || f->ticket.len > BK_GATE_TICKET_MAX;
+	c->failed |= f->ticket.len > BK_GATE_TICKET_MAX;
 	if (f->type == BK_GATE_WELCOME) {
 		unsigned flags;
 
@@ -310,9 +344,55 @@ get_greeting(struct bk_cursor *c, struct bk_gate_frame *f)
 		f->nbookies = bk_cursor_u32(c);
 		f->keep_time = get_text(c);
 		f->keep_size = get_text(c);
+		f->ensemble = bk_cursor_u32(c);
+		f->write_quorum = bk_cursor_u32(c);
+		f->ack_quorum = bk_cursor_u32(c);
+		f->servers = get_text(c);
 		c->failed |= f->session == 0 || f->timeout_ms == 0;
 	}
-	/* Later versions may append fields. */
+}
+
+static void
+get_report(struct bk_cursor *c, struct bk_gate_frame *f)
+{
+	struct bk_zk_digests *d = &f->digests;
+	unsigned flags;
+
+	f->servers = get_text(c);
+	f->store = get_choice(c, BK_GATE_ZK_FAILING);
+	f->why = get_text(c);
+	flags = bk_cursor_u8(c);
+	d->is_leader = (flags & IS_LEADER) != 0;
+	d->is_follower = (flags & IS_FOLLOWER) != 0;
+	d->is_standalone = (flags & IS_STANDALONE) != 0;
+	d->are_known = (flags & KNOWS_DIGESTS) != 0;
+	d->mismatched = (flags & IS_MISMATCHED) != 0;
+	d->are_learners_known = (flags & KNOWS_LEARNERS) != 0;
+	d->learners = bk_cursor_u16(c);
+	d->quorum_size = bk_cursor_u16(c);
+	d->session = bk_cursor_u64(c);
+}
+
+static bool
+is_versioned(enum bk_gate_type type)
+{
+	return (type == BK_GATE_HELLO || type == BK_GATE_WELCOME ||
+	    type == BK_GATE_PROBE || type == BK_GATE_REPORT);
+}
+
+/* Read a frame that begins with a version. Later versions may append fields. */
+static void
+get_versioned(struct bk_cursor *c, struct bk_gate_frame *f)
+{
+	f->version = bk_cursor_u16(c);
+	c->failed |= f->version == 0;
+	if (f->type == BK_GATE_PROBE)
+		f->digests.wants_session =
+		    (bk_cursor_u8(c) & WANTS_SESSION) != 0;
+	else if (f->type == BK_GATE_REPORT)
+		get_report(c, f);
+	else
+		get_greeting(c, f);
 	(void)bk_cursor_bytes(c, bk_cursor_left(c));
 }
 
@@ -322,11 +402,11 @@ bk_gate_decode(struct bk_bytes bytes, struct bk_gate_frame *f)
 	struct bk_cursor c;
 
 	bk_cursor_init(&c, bytes.data, bytes.len);
-	*f = (struct bk_gate_frame){.type = get_choice(&c, BK_GATE_ERROR)};
+	*f = (struct bk_gate_frame){.type = get_choice(&c, BK_GATE_REPORT)};
 	if (f->type <= BK_GATE_HANDSHAKE)
 		return (BK_EPROTO);
-	if (f->type == BK_GATE_HELLO || f->type == BK_GATE_WELCOME)
-		get_greeting(&c, f);
+	if (is_versioned(f->type))
+		get_versioned(&c, f);
 	if (f->type == BK_GATE_CALL && (f->call = get_call(&c)) == NULL)
 		return (BK_ENOMEM);
 	if (f->type == BK_GATE_REPLY || f->type == BK_GATE_ERROR) {

@@ -7,6 +7,7 @@
 
 #include "meta/store/meta_call.h"
 #include "meta/store/watch_table.h"
+#include "meta/zk/zk_probe.h"
 #include "wire/core/envelope.h"
 
 #define BK_GATE_PORT "3180"
@@ -26,15 +27,27 @@ enum bk_gate_type {
 	BK_GATE_HEARTBEAT,
 	BK_GATE_BYE,
 	BK_GATE_ERROR,
+	BK_GATE_PROBE,
+	BK_GATE_REPORT,
+};
+
+/* The condition of the metadata store behind a gate. */
+enum bk_gate_store {
+	BK_GATE_EMBEDDED,
+	BK_GATE_ZK_SERVING,
+	BK_GATE_ZK_NO_QUORUM, /* ZooKeeper says that it is not serving. */
+	BK_GATE_ZK_STOPPED,   /* Its client port refuses connections. */
+	BK_GATE_ZK_FAILING,   /* It fails in any other way, such as silence. */
 };
 
 /* One frame. The comments name the types that have each member. The pointers of
  * a decoded frame point into its bytes. */
 struct bk_gate_frame {
 	enum bk_gate_type type;
+	/* HELLO, WELCOME, PROBE and REPORT. */
+	uint16_t version;
 	/* HELLO and WELCOME. The ticket proves the right to resume a session. It is
 	 * empty in a client's first HELLO. */
-	uint16_t version;
 	uint32_t timeout_ms;
 	struct bk_bytes ticket;
 	/* WELCOME. */
@@ -45,10 +58,18 @@ struct bk_gate_frame {
 	bool is_append_only;
 	uint32_t nbookies;
 	const char *keep_time, *keep_size; /* See struct bk_meta. */
+	/* The server's settings for new ledgers. Each is 0 if it is not set. */
+	uint32_t ensemble, write_quorum, ack_quorum;
+	/* WELCOME and REPORT. The cluster's gates, separated by commas, or "". */
+	const char *servers;
+	/* REPORT. A PROBE has only `digests.wants_session`. */
+	enum bk_gate_store store;
+	struct bk_zk_digests digests;
 	/* CALL. A decoded call is valid, and has bk_gate_wants_watch() as its watch
 	 * if it sets one. */
 	struct bk_meta_call *call;
-	/* REPLY and ERROR. `why` explains a refusal, or is "". */
+	/* REPLY and ERROR. `why` explains a refusal, or is "". A REPORT also has `why`, which
+	 * explains a failure of ZooKeeper. */
 	enum bk_status status;
 	const char *why;
 	/* REPLY. */

@@ -76,6 +76,8 @@ bk_gate_deliver_events(struct meta_gate *m)
 static void
 log_refusal(struct meta_gate *m, enum bk_status status, const char *why)
 {
+	enum bk_severity severity =
+	    status == BK_ENOTENOUGH ? BK_LOG_WARNING : BK_LOG_ERROR;
 	int64_t now = bk_clock_now();
 
 	if (now < m->refusal_due &&
@@ -83,8 +85,9 @@ log_refusal(struct meta_gate *m, enum bk_status status, const char *why)
 		return;
 	m->refusal_due = now + REFUSAL_INTERVAL;
 	(void)strlcpy(m->refusal, why, sizeof(m->refusal));
-	bk_log(status == BK_ENOTENOUGH ? BK_LOG_WARNING : BK_LOG_ERROR,
-	    "gate %s: %s", m->host, m->refusal);
+	if (status == BK_EACCESS)
+		severity = bk_refusal_severity(severity);
+	bk_log(severity, "gate %s: %s", m->host, m->refusal);
 }
 
 static enum bk_status
@@ -137,6 +140,7 @@ bk_gate_recall(struct meta_gate *m)
 	struct bk_meta_call *call;
 
 	STAILQ_FOREACH(call, &m->sent, next) {
+		m->has_lost_write |= !bk_meta_call_reads(call);
 		if (!bk_meta_call_reads(call) ||
 		    (m->session != 0 && ++call->tries == READ_TRIES))
 			settle(call, BK_ESTORE);
@@ -229,7 +233,7 @@ destroy(struct bk_meta_queue *q)
 	struct meta_gate *m = to_gate(&q->base);
 
 	bk_buf_fini(&m->input);
-	free(m->hosts);
+	bk_gate_hosts_fini(&m->hosts);
 	free(m);
 }
 

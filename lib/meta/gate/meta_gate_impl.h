@@ -4,14 +4,15 @@
  * meta_gate.c sends the calls and completes them. gate_session.c keeps a
  * connection and its session.
  *
- * Writes are sent only after the gate's WELCOME. The gate therefore knows every
- * connection that may hold a write, and closes it when the client presents the
- * session's ticket on another. No write can take effect after a later read.
+ * Writes are sent only after a WELCOME, whose ticket the client presents on its next
+ * connection. That gate stops the writes of all earlier connections before it responds, so
+ * no write can take effect after a later read.
  */
 #ifndef BK_META_GATE_IMPL_H
 #define BK_META_GATE_IMPL_H
 
 #include "loop/conn/dialer.h"
+#include "meta/gate/gate_hosts.h"
 #include "meta/gate/gate_wire.h"
 #include "meta/store/meta_queue.h"
 #include "meta/store/watch_table.h"
@@ -29,13 +30,19 @@ struct meta_gate {
 	struct bk_dialer dialer;
 	struct bk_buf input; /* The frames that are not processed yet. */
 	struct bk_timer *tick;
-	char *hosts;           /* The gates, separated by commas. */
-	const char *next_host; /* A position in `hosts`. */
-	char host[300];        /* The gate of the current attempt. */
-	bool is_welcome;       /* The connection has a session. */
-	int64_t heard;         /* When the gate last sent anything. */
-	int64_t spoke;         /* When this client last sent a frame. */
+	struct bk_gate_hosts hosts;
+	char host[300];  /* The gate of the current attempt. */
+	bool is_welcome; /* The connection has a session. */
+	int64_t heard;   /* When the gate last sent anything. */
+	int64_t spoke;   /* When this client last sent a frame. */
+	int64_t dialed;  /* When the current attempt began. */
 	int64_t attempt_timeout;
+	size_t attempts; /* The attempts since the last WELCOME. */
+	/* The gates that ran during those attempts, with one bit for each. */
+	uint64_t running;
+	int64_t handshake; /* How long the latest of them took to answer. */
+	/* The time that is added to the deadlines while ZooKeeper may elect a leader. */
+	int64_t election_grace;
 	/* When to give up the first connection. It is BK_FOREVER afterwards. */
 	int64_t connect_deadline;
 	/* Why the latest connection or attempt has failed. */
@@ -47,6 +54,10 @@ struct meta_gate {
 	uint64_t session; /* 0 before the first one. */
 	int64_t timeout;
 	int64_t lease_end; /* When the gate may end the session, or 0. */
+	/* When the session has certainly ended, unless it was resumed. */
+	int64_t ticket_end;
+	/* A gate may still hold a write of this session. */
+	bool has_lost_write;
 	uint8_t ticket[BK_GATE_TICKET_MAX];
 	size_t ticket_len;
 	char instance[64];

@@ -52,6 +52,7 @@
 
 struct bk_meta;
 struct bk_trust;
+struct bk_zk_link;
 
 enum bk_node_kind {
 	BK_NODE_PERSISTENT,
@@ -204,6 +205,8 @@ struct bk_meta {
 	bool append_only;
 	/* The settings of these names on the gate's server, or "". */
 	char keep_time[64], keep_size[64];
+	/* Likewise, or 0. */
+	uint32_t ensemble, write_quorum, ack_quorum;
 	/* Called when the connection state changes. May be NULL. */
 	bk_meta_state_cb *on_state;
 	void *state_arg;
@@ -243,6 +246,11 @@ struct bk_meta_config {
 	/* Gates only: this program's key and the trusted peers. It must outlive the
 	 * store. */
 	struct bk_trust *trust;
+	/* ZooKeeper only: a gate's connection for a client (see zk_link.h), or NULL. */
+	struct bk_zk_link *link;
+	/* ZooKeeper only: use a new session even if the cluster was replaced or is being
+	 * restored. A gate sets this, and leaves that check to its clients. */
+	bool accepts_any_cluster;
 	/* Embedded store only: if true, commit writes on a worker thread
 	 * instead of the event loop's thread. The daemons set this. */
 	bool own_thread;

@@ -24,7 +24,8 @@ enum bk_meta_call_kind {
 	BK_META_CALL_REMOVE,
 	BK_META_CALL_MULTI,
 	BK_META_CALL_SET_ACL,
-	/* Embedded store only: delete the ephemeral nodes of the session `guest`. */
+	/* Only for gates: delete the ephemeral nodes of the session `guest`. A link to
+	 * ZooKeeper does that when it is closed afterwards. */
 	BK_META_CALL_END_GUEST,
 };
 
@@ -55,8 +56,8 @@ struct bk_meta_call {
 	bk_meta_cb *cb;
 	void *arg;
 
-	/* Only a gate sets the following three fields, and only the embedded store
-	 * honors them. `guest` is the session (see lmdb_guest.h) that owns the
+	/* Only a gate sets the following three fields, and only the embedded store and
+	 * links honor them. `guest` is the session (see lmdb_guest.h) that owns the
 	 * ephemeral nodes which the call creates. */
 	uint64_t guest;
 	struct bk_meta_premise *premises;

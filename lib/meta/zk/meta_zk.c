@@ -86,6 +86,7 @@ destroy(struct bk_meta_queue *q)
 	struct meta_zk *m = (struct meta_zk *)q;
 
 	bk_zk_close_client(m);
+	bk_zk_link_fini(m);
 	bk_zk_auth_free(m->auth);
 	bk_zk_parent_fini(&m->parent);
 	free(m);
@@ -198,6 +199,9 @@ bk_meta_zk_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	m->q.base.kind = "zookeeper";
 	m->q.on_enqueued = on_enqueued;
 	m->q.destroy = destroy;
+	m->link = config->link;
+	m->ending_fd = -1;
+	m->is_gate = config->accepts_any_cluster || config->link != NULL;
 	m->session_timeout = m->lease = session_timeout(config);
 	m->connect_deadline = connect_deadline(config);
 	if (config->connect_timeout == 0 ||

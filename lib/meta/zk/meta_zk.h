@@ -16,6 +16,7 @@
 #include "meta/zk/zk_client.h"
 #include "meta/zk/zk_hosts.h"
 #include "meta/zk/zk_limits.h"
+#include "meta/zk/zk_link.h"
 
 #include <sys/types.h>
 
@@ -31,7 +32,11 @@ struct meta_zk {
 	/* The ZooKeeper client's handle. NULL until a server's name has been
 	 * resolved. */
 	zhandle_t *zh;
-	struct bk_zk_hosts *hosts;
+	struct bk_zk_hosts *hosts; /* NULL for a link. */
+	struct bk_zk_link *link;   /* NULL for an ordinary store. */
+	bool ends_session;         /* Closing the link ends its session. */
+	int ending_fd; /* The socket that carries that request, or -1. */
+	bool is_gate;  /* The program is a gate. */
 	char root[BK_PATH_MAX + 1]; /* the ledgers root path */
 	/* The ZooKeeper logins, each as "user:password", separated by newlines.
 	 * NULL if no credentials are configured. */
@@ -153,6 +158,9 @@ void bk_zk_abandon(struct meta_zk *m);
 
 /* Start resolving the hosts and then connecting. Return BK_OK or BK_ENOMEM. */
 enum bk_status bk_zk_start(struct meta_zk *m, const char *hosts);
+/* Create the client for one server. `id` is the session to resume, or NULL. */
+void bk_zk_open_client(struct meta_zk *m, const char *server,
+    const clientid_t *id);
 /* Poll the ZooKeeper client's connection state. Start verifying a new
  * connection, and report a connection that was gained or lost. Call this after
  * running the client. */
@@ -169,6 +177,16 @@ void bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason);
 void bk_zk_close_client(struct meta_zk *m);
 /* Cancel all timers, name lookups and probes. */
 void bk_zk_stop(struct meta_zk *m);
+
+/* Functions in zk_link.c. */
+
+/* Begin to connect. Return BK_ESTORE if m->link->via is not connected. */
+enum bk_status bk_zk_link_start(struct meta_zk *m);
+void bk_zk_link_connected(struct meta_zk *m);
+/* Call this before m->dup is closed. */
+void bk_zk_link_drop_socket(struct meta_zk *m);
+/* Call this after the client is closed. */
+void bk_zk_link_fini(struct meta_zk *m);
 
 /* Functions in zk_request.c. */
 

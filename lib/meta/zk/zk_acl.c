@@ -40,17 +40,19 @@ bk_zk_parent_fini(struct bk_zk_parent *p)
 /* Derive the ACLs of new nodes from that of their parent, which is empty if
  * there is nothing to inherit. */
 static enum bk_status
-derive(struct bk_zk_parent *p, struct bk_bytes parent)
+derive(struct meta_zk *m, struct bk_bytes parent)
 {
+	struct bk_zk_parent *p = &m->parent;
 	bool failed = false;
 
 	bk_zk_parent_fini(p);
 	for (int ephemeral = 0; ephemeral < 2 && !failed; ephemeral++) {
+		bool names_owner = ephemeral && !m->is_gate;
 		bool adds_creator =
-		    ephemeral || parent.len == 0 || bk_acl_is_masked(parent);
+		    names_owner || parent.len == 0 || bk_acl_is_masked(parent);
 		struct bk_buf acl = {0};
 
-		failed = bk_acl_inherit(&acl, parent, ephemeral) != 0 ||
+		failed = bk_acl_inherit(&acl, parent, names_owner) != 0 ||
 		    (adds_creator &&
 			bk_acl_add(&acl, BK_ACL_ALL, "auth", "") != 0) ||
 		    bk_zk_acl_vector(bk_buf_content(&acl),
@@ -68,7 +70,8 @@ to_parent(const char *root, char *path)
 	size_t n = strlen(root);
 	const char *rest = strncmp(path, root, n) == 0 ? path + n : "";
 
-	if (strcmp(rest, "-bk") == 0)
+	if (strcmp(rest, "-bk") == 0 ||
+	    strncmp(rest, BK_ZK_FENCE, strlen(BK_ZK_FENCE)) == 0)
 		path[n] = '\0';
 	else if (rest[0] == '/' || strncmp(rest, "-bk/", 4) == 0)
 		*strrchr(path, '/') = '\0';
@@ -86,7 +89,7 @@ look_up(struct meta_zk *m)
 	struct bk_meta_call *call;
 
 	if (p->source[0] == '\0') {
-		p->status = derive(p, none);
+		p->status = derive(m, none);
 		return;
 	}
 	call = bk_meta_call_new(BK_META_CALL_GET_ACL, p->source, none,
@@ -112,7 +115,7 @@ on_parent(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		to_parent(m->root, p->source);
 		look_up(m);
 	} else if (status == BK_OK || status == BK_EACCESS) {
-		p->status = derive(p, reply->data);
+		p->status = derive(m, reply->data);
 	} else {
 		p->status = status;
 	}

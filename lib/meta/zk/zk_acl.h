@@ -6,6 +6,9 @@
  * meanwhile, which keeps them in order. The tree ROOT-bk counts as a child of
  * the ledgers root. The root itself, and any node outside the two trees, is
  * restricted to its creator. A session without credentials creates open nodes.
+ *
+ * A gate's ephemeral nodes, including its fences, inherit like persistent ones. ZooKeeper
+ * logs an error for each entry that names its superuser as the creator.
  */
 #ifndef BK_ZK_ACL_H
 #define BK_ZK_ACL_H

@@ -38,6 +38,8 @@ bk_zk_forget_fd(struct meta_zk *m)
 {
 	if (m->fd == NULL)
 		return;
+	if (m->link != NULL)
+		bk_zk_link_drop_socket(m);
 	bk_fd_free(m->fd);
 	(void)close(m->dup);
 	m->fd = NULL;
@@ -143,6 +145,9 @@ update_interest(struct meta_zk *m)
 	if (rc == ZOK) {
 		bk_timer_set(m->timer,
 		    tv.tv_sec * BK_SECOND + tv.tv_usec * 1000);
+		/* An idle link sends no pings; see zk_link.h. */
+		if (m->link != NULL && m->connected && m->outstanding == 0)
+			bk_timer_stop(m->timer);
 		watch_fd(m, fd, what);
 	} else if (is_unrecoverable(m->zh)) {
 		m->expired = true;

@@ -24,6 +24,8 @@ struct bk_zk_hosts *bk_zk_hosts_new(struct bk_loop *loop, const char *text,
     bk_timer_cb *resolved, void *arg);
 void bk_zk_hosts_free(struct bk_zk_hosts *h);
 
+/* Start resolving all names again. */
+void bk_zk_hosts_resolve(struct bk_zk_hosts *h);
 /* Start resolving all names again and probing all servers, in parallel. */
 void bk_zk_hosts_probe(struct bk_zk_hosts *h);
 /* Start probing each address that has not been probed yet, and request its digests
@@ -78,6 +80,7 @@ struct bk_zk_member {
 	char failure[600];
 	/* The server says that it is not serving requests. */
 	bool has_no_quorum;
+	bool is_stopped; /* The server's port refuses connections. */
 	struct bk_zk_digests digests;
 };
 /* Return an array of the servers, which the caller frees, and store its length in

@@ -9,6 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The bytes of a check in a transaction, without its path. */
+#define OP_OVERHEAD 20
+
 static int
 flags_of(enum bk_node_kind kind)
 {
@@ -27,7 +30,7 @@ flags_of(enum bk_node_kind kind)
 
 static void
 set_op(const struct meta_zk *m, const struct bk_meta_op *op, const char *path,
-    zoo_op_t *zop)
+    zoo_op_t *zop, struct bk_zk_results *results)
 {
 	const char *data = (const char *)op->data.data;
 	int len = (int)op->data.len;
@@ -36,10 +39,11 @@ set_op(const struct meta_zk *m, const struct bk_meta_op *op, const char *path,
 	case BK_OP_CREATE:
 		zoo_create_op_init(zop, path, data, len,
 		    bk_zk_acl_of(m, bk_zk_is_ephemeral(op->node)),
-		    flags_of(op->node), NULL, 0);
+		    flags_of(op->node), results->path, sizeof(results->path));
 		break;
 	case BK_OP_SET:
-		zoo_set_op_init(zop, path, data, len, op->version, NULL);
+		zoo_set_op_init(zop, path, data, len, op->version,
+		    &results->stat);
 		break;
 	case BK_OP_DELETE:
 		zoo_delete_op_init(zop, path, op->version);
@@ -50,35 +54,81 @@ set_op(const struct meta_zk *m, const struct bk_meta_op *op, const char *path,
 	}
 }
 
-/* Send an atomic multi-operation request. The ZooKeeper client fills in the
- * array of results when the response arrives, so the array is kept in
- * call->owned. */
-static int
-send_multi(struct meta_zk *m, struct bk_meta_call *call)
-{
-	zoo_op_result_t *results;
-	char(*paths)[BK_ZK_PATH_SIZE];
-	zoo_op_t *zops;
-	int rc;
+/* A transaction that is being built. */
+struct transaction {
+	zoo_op_t *ops;
+	char (*paths)[BK_ZK_PATH_SIZE];
+	size_t n;
+};
 
-	bk_meta_call_reset(call);
-	results = calloc(call->nops + 1, sizeof(*results));
-	zops = calloc(call->nops + 1, sizeof(*zops));
-	paths = reallocarray(NULL, call->nops + 1, sizeof(*paths));
-	if (results == NULL || zops == NULL || paths == NULL) {
-		free(results);
-		free(paths);
-		free(zops);
-		return (ZSYSTEMERROR);
+static bool
+is_guarded(const struct meta_zk *m, const struct bk_meta_call *call)
+{
+	return (m->link != NULL && *m->link->fence != '\0' &&
+	    call->kind >= BK_META_CALL_CREATE &&
+	    call->kind <= BK_META_CALL_MULTI);
+}
+
+/* Add the checks of a link's fence and of the call's premises. ZooKeeper cannot check that
+ * a node is missing, but creating and deleting it has the same effect. */
+static void
+add_guards(const struct meta_zk *m, const struct bk_meta_call *call,
+    struct transaction *t)
+{
+	zoo_check_op_init(&t->ops[t->n++], m->link->fence,
+	    m->link->fence_version);
+	for (const struct bk_meta_premise *p = call->premises; p != NULL;
+	     p = p->next) {
+		const char *path = bk_zk_path_encode(p->path, t->paths[t->n]);
+
+		if (p->exists) {
+			zoo_check_op_init(&t->ops[t->n++], path, p->version);
+			continue;
+		}
+		zoo_create_op_init(&t->ops[t->n++], path, "", 0,
+		    &ZOO_OPEN_ACL_UNSAFE, 0, NULL, 0);
+		zoo_delete_op_init(&t->ops[t->n++], path, BK_ANY_VERSION);
 	}
-	for (size_t i = 0; i < call->nops; i++)
-		set_op(m, &call->ops[i],
-		    bk_zk_path_encode(call->ops[i].path, paths[i]), &zops[i]);
-	call->owned = results;
-	rc = zoo_amulti(m->zh, (int)call->nops, zops, results, bk_zk_multi_done,
-	    call);
-	free(paths);
-	free(zops);
+}
+
+/* Send a multi, or a guarded write, as one transaction. The ZooKeeper client fills in the
+ * results when the response arrives, so they are kept in call->owned. */
+static int
+send_transaction(struct meta_zk *m, struct bk_meta_call *call)
+{
+	struct bk_meta_op single = {BK_OP_DELETE, call->path, call->data,
+	    call->version, call->node};
+	bool is_multi = call->kind == BK_META_CALL_MULTI;
+	const struct bk_meta_op *ops = is_multi ? call->ops : &single;
+	size_t nops = is_multi ? call->nops : 1, most = nops + 1;
+	struct bk_zk_results *results;
+	struct transaction t = {0};
+	int rc = ZSYSTEMERROR;
+
+	if (call->kind != BK_META_CALL_REMOVE)
+		single.kind =
+		    call->kind == BK_META_CALL_SET ? BK_OP_SET : BK_OP_CREATE;
+	for (const struct bk_meta_premise *p = call->premises; p != NULL;
+	     p = p->next)
+		most += 2;
+	bk_meta_call_reset(call);
+	call->owned = results =
+	    calloc(1, sizeof(*results) + most * sizeof(*results->ops));
+	t.ops = calloc(most, sizeof(*t.ops));
+	t.paths = reallocarray(NULL, most, sizeof(*t.paths));
+	if (results != NULL && t.ops != NULL && t.paths != NULL) {
+		if (is_guarded(m, call))
+			add_guards(m, call, &t);
+		results->nguards = t.n;
+		for (size_t i = 0; i < nops; i++, t.n++)
+			set_op(m, &ops[i],
+			    bk_zk_path_encode(ops[i].path, t.paths[t.n]),
+			    &t.ops[t.n], results);
+		rc = zoo_amulti(m->zh, (int)t.n, t.ops, results->ops,
+		    bk_zk_multi_done, call);
+	}
+	free(t.paths);
+	free(t.ops);
 	return (rc);
 }
 
@@ -104,6 +154,10 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 	int len = (int)call->data.len;
 	char path[BK_ZK_PATH_SIZE];
 
+	if (call->result_final || call->kind == BK_META_CALL_END_GUEST)
+		return (zoo_aexists(m->zh, "/", 0, bk_zk_turn_done, call));
+	if (is_guarded(m, call))
+		return (send_transaction(m, call));
 	(void)bk_zk_path_encode(call->path, path);
 	switch (call->kind) {
 	case BK_META_CALL_GET:
@@ -116,6 +170,7 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 		return (zoo_awget_children2(m->zh, path, watcher, m,
 		    bk_zk_strings_done, call));
 	case BK_META_CALL_SYNC:
+	case BK_META_CALL_VERIFY:
 		return (zoo_async(m->zh, path, bk_zk_string_done, call));
 	case BK_META_CALL_CREATE:
 		return (zoo_acreate(m->zh, path, data, len,
@@ -128,12 +183,11 @@ submit(struct meta_zk *m, struct bk_meta_call *call)
 		return (zoo_adelete(m->zh, path, call->version, bk_zk_void_done,
 		    call));
 	case BK_META_CALL_MULTI:
-		return (send_multi(m, call));
+		return (send_transaction(m, call));
 	case BK_META_CALL_GET_ACL:
 		return (zoo_aget_acl(m->zh, path, bk_zk_acl_done, call));
 	case BK_META_CALL_SET_ACL:
 		return (send_acl(m, call, path));
-	case BK_META_CALL_VERIFY:
 	case BK_META_CALL_END_GUEST:
 		break;
 	}
@@ -153,6 +207,18 @@ refuse(struct meta_zk *m, const char *what, unsigned limit)
 	return (BK_ETOOBIG);
 }
 
+/* Return a bound for the size of a call that has premises, and otherwise 0. */
+static size_t
+size_with_premises(const struct bk_meta_call *call)
+{
+	size_t size = call->premises != NULL ? call->size + call->data.len : 0;
+
+	for (const struct bk_meta_premise *p = call->premises; p != NULL;
+	     p = p->next)
+		size += (strlen(p->path) + OP_OVERHEAD) * (p->exists ? 1 : 3);
+	return (size);
+}
+
 /* Enforce the limits on the total length of watched paths and of ephemeral
  * paths (see zk_limits.h). Exceeding them could make the server drop the
  * connections of all its clients. */
@@ -161,7 +227,10 @@ check_limits(struct meta_zk *m, const struct bk_meta_call *call)
 {
 	size_t watched = m->watches.bytes + 4 * m->watches.n;
 
-	if (call->watch.fn != NULL &&
+	if (size_with_premises(call) > BK_NODE_MAX)
+		return (BK_ETOOBIG);
+	/* A link never reconnects, so it never sends all its watches at once. */
+	if (call->watch.fn != NULL && m->link == NULL &&
 	    watched + strlen(call->path) > BK_ZK_WATCH_BYTES)
 		return (refuse(m, "watches", BK_ZK_WATCH_BYTES));
 	if (bk_zk_makes_ephemeral(call) &&
@@ -170,11 +239,33 @@ check_limits(struct meta_zk *m, const struct bk_meta_call *call)
 	return (BK_OK);
 }
 
+static int
+send_request(struct meta_zk *m, struct bk_meta_call *call)
+{
+	int rc;
+
+	call->store = m;
+	STAILQ_INSERT_TAIL(&m->in_flight, call, next);
+	m->outstanding++;
+	if ((rc = submit(m, call)) != ZOK) {
+		STAILQ_REMOVE(&m->in_flight, call, bk_meta_call, next);
+		m->outstanding--;
+	}
+	return (rc);
+}
+
 static void
 fail_call(struct meta_zk *m, struct bk_meta_call *call, enum bk_status status)
 {
 	call->status = status;
 	bk_meta_call_reset(call);
+	/* A link's calls complete in order, so send a dummy request for this one. */
+	if (m->link != NULL && m->outstanding > 0) {
+		call->result_final = true;
+		if (send_request(m, call) == ZOK)
+			return;
+		bk_zk_fail(m, call->status = BK_ESTORE, bk_status_text(status));
+	}
 	bk_meta_enter(&m->q);
 	bk_meta_call_finish(call);
 	bk_meta_leave(&m->q);
@@ -192,16 +283,10 @@ send_call(struct meta_zk *m, struct bk_meta_call *call)
 		fail_call(m, call, status);
 		return (true);
 	}
-	call->store = m;
 	if (m->serving)
 		call->tries++;
-	STAILQ_INSERT_TAIL(&m->in_flight, call, next);
-	m->outstanding++;
-	rc = submit(m, call);
-	if (rc == ZOK)
+	if ((rc = send_request(m, call)) == ZOK)
 		return (true);
-	STAILQ_REMOVE(&m->in_flight, call, bk_meta_call, next);
-	m->outstanding--;
 	if (bk_zk_makes_ephemeral(call))
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
 	if (rc == ZINVALIDSTATE) {

@@ -133,7 +133,7 @@ static bool
 should_resend(struct meta_zk *m, struct bk_meta_call *call)
 {
 	return (bk_meta_call_reads(call) && !m->q.closed &&
-	    (m->failed == BK_OK || m->session == 0) &&
+	    !call->result_final && (m->failed == BK_OK || m->session == 0) &&
 	    (call->status == BK_ESTORE || call->status == BK_ESESSION) &&
 	    call->tries < BK_ZK_TRIES);
 }
@@ -204,14 +204,15 @@ complete_call(struct bk_meta_call *call, int rc)
 
 	STAILQ_REMOVE(&m->in_flight, call, bk_meta_call, next);
 	m->outstanding--;
-	call->status = bk_zk_status(rc);
+	if (!call->result_final)
+		call->status = bk_zk_status(rc);
 	m->lost_write |= call->status == BK_ESTORE && !bk_meta_call_reads(call);
 	if (rc != ZOK)
 		log_refusal(m, call, rc);
 	else if (call->serial == m->serial)
 		m->round_trip =
 		    MIN(m->round_trip, bk_clock_now() - m->queued_at);
-	if (bk_zk_makes_ephemeral(call))
+	if (bk_zk_makes_ephemeral(call) && !call->result_final)
 		bk_zk_ephemerals_release(&m->ephemerals, strlen(call->path));
 	/* A NULL callback means that closing the store has already reported
 	 * this call as canceled, so only free the call. */
@@ -348,14 +349,57 @@ bk_zk_strings_done(int rc, const struct String_vector *strings,
 }
 
 void
+bk_zk_turn_done(int rc, const struct Stat *stat, const void *data)
+{
+	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
+
+	(void)stat;
+	if (call->kind == BK_META_CALL_END_GUEST)
+		store_of(call)->ends_session = rc == ZOK;
+	complete_call(call, rc);
+}
+
+/* If a guard has failed the transaction with `rc`, return the call's result instead. */
+static int
+check_guards(struct bk_meta_call *call, int rc)
+{
+	const struct bk_zk_results *results = call->owned;
+	size_t i = 0;
+
+	if (rc != ZBADVERSION && rc != ZNONODE && rc != ZNODEEXISTS)
+		return (rc);
+	while (i < results->nguards && results->ops[i].err == ZOK)
+		i++;
+	if (i == results->nguards)
+		return (rc);
+	if (i == 0) {
+		bk_zk_fail(store_of(call), BK_ESTORE, "the session has moved");
+		return (ZSESSIONMOVED);
+	}
+	call->reply.failed = BK_META_STALE_PREMISE;
+	return (ZBADVERSION);
+}
+
+void
 bk_zk_multi_done(int rc, const void *data)
 {
 	struct bk_meta_call *call = (struct bk_meta_call *)(uintptr_t)data;
 	struct bk_zk_ephemerals *e = &store_of(call)->ephemerals;
-	const zoo_op_result_t *results = call->owned;
+	const struct bk_zk_results *all = call->owned;
+	const zoo_op_result_t *results = all->ops + all->nguards;
 	const struct bk_meta_op *op;
 
-	for (size_t i = 0; i < call->nops; i++) {
+	rc = check_guards(call, rc);
+	if (call->kind != BK_META_CALL_MULTI) {
+		if (call->kind == BK_META_CALL_CREATE)
+			bk_zk_string_done(rc, all->path, call);
+		else if (call->kind == BK_META_CALL_SET)
+			bk_zk_stat_done(rc, &all->stat, call);
+		else
+			bk_zk_void_done(rc, call);
+		return;
+	}
+	for (size_t i = 0; i < call->nops && call->reply.failed == 0; i++) {
 		op = &call->ops[i];
 		if (rc != ZOK && results[i].err != ZOK) {
 			call->reply.failed = i;

@@ -6,6 +6,7 @@
 #define BK_ZK_RESPONSE_H
 
 #include "meta/zk/meta_zk.h"
+#include "meta/zk/zk_path.h"
 
 void bk_zk_void_done(int rc, const void *data);
 void bk_zk_stat_done(int rc, const struct Stat *stat, const void *data);
@@ -16,8 +17,19 @@ void bk_zk_acl_done(int rc, struct ACL_vector *acl, struct Stat *stat,
 void bk_zk_string_done(int rc, const char *value, const void *data);
 void bk_zk_strings_done(int rc, const struct String_vector *strings,
     const struct Stat *stat, const void *data);
-/* The completion callback for a multi-operation request. `data` is the struct
- * bk_meta_call, whose `owned` field holds the array of results. */
+/* The completion callback for a request that only marks the turn of a link's call. */
+void bk_zk_turn_done(int rc, const struct Stat *stat, const void *data);
+
+/* The results of a transaction. */
+struct bk_zk_results {
+	size_t nguards; /* The operations that precede those of the call. */
+	/* The results of a call that is not a multi. */
+	struct Stat stat;
+	char path[BK_ZK_PATH_SIZE];
+	zoo_op_result_t ops[];
+};
+/* The completion callback for a transaction. `data` is the struct bk_meta_call, whose
+ * `owned` field holds the struct bk_zk_results. */
 void bk_zk_multi_done(int rc, const void *data);
 /* The ZooKeeper client calls this when a watch fires. `ctx` is the struct
  * meta_zk. */

@@ -65,6 +65,11 @@ bk_zk_next_server(struct meta_zk *m, int rc)
 
 	if (zoo_state(m->zh) == ZOO_CONNECTED_STATE)
 		return;
+	if (m->link != NULL) {
+		bk_zk_fail(m, rc == ZSESSIONEXPIRED ? BK_ESESSION : BK_ESTORE,
+		    zerror(rc));
+		return;
+	}
 	bk_zk_hosts_failed(m->hosts, rc == ZCONNECTIONLOSS && !m->abandoned);
 	bk_zk_forget_fd(m);
 	m->rejected = NULL;
@@ -82,13 +87,16 @@ set_serving(struct meta_zk *m)
 	bool fresh = m->session != 0 && m->session != session;
 
 	bk_timer_stop(m->tick);
-	bk_zk_hosts_forget(m->hosts);
 	m->rejected = NULL;
 	m->session = session;
 	m->connect_deadline = BK_FOREVER;
 	m->lease = zoo_recv_timeout(m->zh) * BK_MS;
 	m->lease_over = false;
 	m->reason[0] = '\0';
+	if (m->link != NULL)
+		bk_zk_link_connected(m);
+	else
+		bk_zk_hosts_forget(m->hosts);
 	bk_meta_report_state(&m->q,
 	    fresh ? BK_META_NEW_SESSION : BK_META_CONNECTED, BK_OK, "");
 }
@@ -119,7 +127,9 @@ bk_zk_update_state(struct meta_zk *m)
 		m->connected = true;
 		set_serving(m);
 	}
-	if (!connected && m->connected)
+	if (!connected && m->connected && m->link != NULL)
+		bk_zk_next_server(m, ZCONNECTIONLOSS);
+	else if (!connected && m->connected)
 		set_lost(m);
 	else if (!connected)
 		m->serving = false;
@@ -147,6 +157,10 @@ bk_zk_renew(struct meta_zk *m)
 {
 	bool was_connected = m->connected;
 
+	if (m->link != NULL) {
+		bk_zk_fail(m, BK_ESESSION, "session expired");
+		return;
+	}
 	bk_log(BK_LOG_DEBUG, "zookeeper: session %" PRIx64 " has expired",
 	    m->session);
 	bk_zk_close_client(m);
@@ -196,20 +210,13 @@ add_auth(struct meta_zk *m)
 	return (r);
 }
 
-/* Create the ZooKeeper client handle. Do nothing if the handle already exists,
- * or if no server's host name has been resolved yet. */
-static void
-open_client(void *arg)
+void
+bk_zk_open_client(struct meta_zk *m, const char *server, const clientid_t *id)
 {
-	struct meta_zk *m = arg;
 	int timeout = (int)(m->session_timeout / BK_MS);
-	const char *server;
 
-	if (m->zh != NULL || m->failed != BK_OK ||
-	    (server = bk_zk_hosts_next(m->hosts)) == NULL)
-		return;
 	bk_zk_log_level();
-	m->zh = zookeeper_init2(server, session_event, timeout, NULL, m,
+	m->zh = zookeeper_init2(server, session_event, timeout, id, m,
 	    ZOO_NO_LOG_CLIENTENV, bk_zk_log);
 	if (m->zh == NULL) {
 		bk_zk_fail(m, errno == ENOMEM ? BK_ENOMEM : BK_ESTORE,
@@ -224,6 +231,19 @@ open_client(void *arg)
 		return;
 	}
 	bk_zk_schedule(m);
+}
+
+/* Create the ZooKeeper client handle. Do nothing if the handle already exists,
+ * or if no server's host name has been resolved yet. */
+static void
+open_client(void *arg)
+{
+	struct meta_zk *m = arg;
+	const char *server;
+
+	if (m->zh == NULL && m->failed == BK_OK &&
+	    (server = bk_zk_hosts_next(m->hosts)) != NULL)
+		bk_zk_open_client(m, server, NULL);
 }
 
 /* Log why there is still no usable connection to ZooKeeper. Log only if the
@@ -357,6 +377,8 @@ tick(void *arg)
 		end_failed(m);
 		return;
 	}
+	if (m->link != NULL)
+		return;
 	bk_timer_set(m->tick, TICK);
 	survey = bk_zk_hosts_survey(m->hosts);
 	m->majority_seen |= survey.majority_runs;
@@ -394,8 +416,12 @@ bk_zk_start(struct meta_zk *m, const char *hosts)
 {
 	m->timer = bk_timer_new(m->q.loop, bk_zk_drive_timer, m);
 	m->tick = bk_timer_new(m->q.loop, tick, m);
+	if (m->timer == NULL || m->tick == NULL)
+		return (BK_ENOMEM);
+	if (m->link != NULL)
+		return (bk_zk_link_start(m));
 	m->hosts = bk_zk_hosts_new(m->q.loop, hosts, open_client, m);
-	if (m->timer == NULL || m->tick == NULL || m->hosts == NULL)
+	if (m->hosts == NULL)
 		return (BK_ENOMEM);
 	begin_outage(m);
 	open_client(m);

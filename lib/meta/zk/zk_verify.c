@@ -68,7 +68,7 @@ on_instance(int rc, const char *value, int len, const struct Stat *stat,
 	m->round_trip = bk_clock_now() - m->verify_sent;
 	if (rc == ZOK && len > 0)
 		(void)snprintf(id, sizeof(id), "%.*s", len, value);
-	if (m->instance[0] == '\0' ||
+	if (m->instance[0] == '\0' || m->is_gate ||
 	    m->session == (uint64_t)zoo_client_id(m->zh)->client_id) {
 		memcpy(m->instance, id, sizeof(id));
 		m->serving = true;

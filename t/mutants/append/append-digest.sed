@@ -3,4 +3,4 @@
 # test: t/system/bk-gate/append-only.bats
 # case: entries and LACs need a valid digest
 # expect: expected EBADREQ
-/^check_entries(/,/^}/s/e\.digest != (int)digester->type/false/
+/^check_entries(/,/^}/s/next->digest != (int)digester->type/false/

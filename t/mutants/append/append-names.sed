@@ -3,4 +3,4 @@
 # test: t/system/bk-gate/rules.bats
 # case: a machine sees only the names of its own logs
 # expect: the list has other names
-/^hide_other_logs(/,/^}/s/rules_may_see(peer, names\[i\])/peer != NULL/
+/^hide_other_logs(/,/^}/s/rules_may_see(peer, name)/peer != NULL/

@@ -3,4 +3,4 @@
 # test: t/unit/add/appender.c
 # case: with --wait, a close that has failed is repeated
 # expect: the log is opened again
-s/if (a->state == WRITING && a->o->wait != 0 &&/if (false \&\&/
+s/if (a->state == WRITING && waiting_limit(a->waiting) != 0 &&/if (false \&\&/

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The first seeds of the random test that intruder.py describes.
 # suite: ops
+# stores: local zk
 
 load ../../lib/shell/common
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The bookies' rules for a key that may only append, tested with raw requests.
-# stores: local
+# stores: local zk
 # files: in memory
 # bats file_tags=quick
 

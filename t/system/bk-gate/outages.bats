@@ -109,6 +109,77 @@ has_kept_order() {
 	has_kept_order
 }
 
+@test "a piped writer outlasts a long outage of the server, unless its --wait ends" {
+	new_gated_cluster
+	admit_machine web
+	mkfifo pipe impatient
+	exec 7<>pipe 8<>impatient
+	start piped exec_on web bk-add piped.web pipe 7>&- 8>&-
+	start impatient exec_on web bk-add --wait=0 impatient.web impatient 7>&- 8>&-
+	echo 1 | tee input impatient >&7
+	wait_until 60 has_all piped.web
+	wait_until 60 has_all impatient.web
+	stop gate KILL
+	stop b1 KILL
+	echo 2 | tee -a input impatient >&7
+	wait_until 90 has_ended "${pid[impatient]}"
+	wait_until 90 grep -q 'piped.web: waiting' piped.log
+	start_bookie b1 7>&- 8>&-
+	start_gate 7>&- 8>&-
+	echo 3 | tee -a input >&7
+	exec 7>&-
+	await piped
+	[ "$status" = 0 ]
+	bk-read piped.web | cmp - input
+}
+
+@test "a running writer that loses its rights names them" {
+	new_gated_cluster
+	admit_machine web add=orders read=orders
+	echo 1 >input
+	start shipper exec_on web bk-ship -F orders "$PWD/input"
+	wait_until 60 has_all orders
+	bk-ledger admit --rights web
+	echo 2 >>input
+	await shipper
+	[ "$status" = 77 ]
+	grep -F "needs the rights 'add=orders' and 'read=orders'" shipper.log
+}
+
+# bats test_tags=quick
+@test "a gate admits the machines again that older metadata lacks, but no revoked one" {
+	export STATE_DIRECTORY=$dir/state
+	mkdir state
+	new_gated_cluster
+	admit_machine early
+	stop gate
+	stop b1
+	cp -a cluster snapshot
+	start_bookie b1
+	start_gate
+	admit_machine late read
+	admit_machine stolen
+	bk-ledger revoke stolen
+	stop gate
+	stop b1
+	rm -r cluster
+	mv snapshot cluster
+	start_bookie b1
+	start_gate
+	wait_until 30 grep -q 'admits late again' gate.log || fail 'the machine is locked out'
+	wait_until 30 on late bk-add -m 1 app.late
+	[ "$(bk-ledger admit)" = $'early\town\nlate\town read' ]
+	run -77 on stolen bk-add -m 1 app.stolen
+}
+
+@test "a gate does not advise a line in the peers file, which would have all rights" {
+	new_gated_cluster
+	new_machine stranger
+	run -77 on stranger bk-add -m 1 app.stranger
+	wait_until 30 grep -q "admit its machine with 'bk-server admit'" gate.log
+	run -1 grep 'add this line' gate.log
+}
+
 @test "the lock of a killed machine ends with its session" {
 	new_gated_cluster
 	admit_machine web

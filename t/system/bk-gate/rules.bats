@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The gate's rules for a key that may only append, tested with raw operations.
-# stores: local
+# stores: local zk
 # files: in memory
 # limit: 200 s
 # bats file_tags=quick

@@ -63,10 +63,11 @@ copies() {
 }
 
 # bats test_tags=quick
-@test "a gate refuses ZooKeeper, missing keys, and a store that has a gate" {
+@test "a gate refuses another root, missing keys, and a store that has a gate" {
 	new_gated_cluster
-	run -78 bk-gate -t --cluster zk://127.0.0.1/ledgers
-	[[ $output = *'serves only an embedded metadata store'* ]]
+	run -78 bk-gate -t --cluster zk://127.0.0.1/other
+	[[ $output = *'local:DIR or zk://HOST/ledgers'* ]]
+	run -78 bk-gate -t --cluster bk://127.0.0.1
 	run -78 bk-gate -C /dev/null --listen 127.0.0.1:0
 	[[ $output = *'needs the settings key-file and peers-file'* ]]
 	run -75 bk-gate --listen 127.0.0.1:0

@@ -1,9 +1,8 @@
 /* meta_gate.c - tests of the sessions and limits of a real gate, and of its backend. */
-#include "loop/conn/dialer.h"
-#include "meta/gate/gate_wire.h"
 #include "meta/lmdb/lmdb_guest.h"
 #include "meta/store/meta_queue.h"
 #include "t/lib/gate_process.h"
+#include "t/lib/gate_raw.h"
 #include "t/lib/meta_client.h"
 #include "t/lib/tap.h"
 
@@ -27,137 +26,28 @@ open_client(struct meta_client *c, struct bk_trust *trust, int seconds)
 		.connect_timeout = META_LIMIT});
 }
 
-/* A connection that sends only the frames that the test gives it. */
-struct raw {
-	struct bk_dialer dialer;
-	bool has_news, has_ended;
-	uint64_t session;
-	uint8_t ticket[BK_GATE_TICKET_MAX];
-	size_t ticket_len;
-	enum bk_status status; /* Of the latest REPLY or ERROR. */
-};
-
-static bool
-on_raw_frame(void *arg, uint8_t *payload, size_t len)
-{
-	struct raw *r = arg;
-	struct bk_gate_frame f;
-
-	if (bk_gate_decode((struct bk_bytes){payload, len}, &f) == BK_OK &&
-	    f.type != BK_GATE_HEARTBEAT) {
-		r->has_news = true;
-		r->status = f.status;
-	}
-	if (f.type == BK_GATE_WELCOME) {
-		r->session = f.session;
-		memcpy(r->ticket, f.ticket.data, r->ticket_len = f.ticket.len);
-	}
-	bk_gate_frame_fini(&f);
-	return (true);
-}
-
-static void
-on_raw_end(void *arg, enum bk_conn_end why, const char *what)
-{
-	struct raw *r = arg;
-
-	(void)why;
-	(void)what;
-	r->has_news = r->has_ended = true;
-}
-
-static void
-on_raw_dialed(void *arg, int error)
-{
-	((struct raw *)arg)->has_news = error == 0;
-}
-
-static bool
-await_news(struct raw *r)
-{
-	r->has_news = r->has_ended;
-	return (bk_loop_run_until(loop, &r->has_news,
-		    bk_clock_now() + META_LIMIT) &&
-	    !r->has_ended);
-}
-
-static void
-raw_send(struct raw *r, const struct bk_gate_frame *f)
-{
-	if (r->has_ended)
-		return;
-	(void)bk_gate_encode(f, bk_conn_out(r->dialer.conn));
-	bk_conn_flush(r->dialer.conn);
-}
-
-/* Connect, and present the ticket of `earlier`, which may be NULL. */
-static void
-raw_open(struct raw *r, struct bk_trust *trust, uint32_t seconds,
-    const struct raw *earlier)
-{
-	static const struct bk_conn_config conn = {.max_frame = 1 << 22,
-	    .out_high = 1 << 22};
-	static const struct bk_conn_events events = {.frame = on_raw_frame,
-	    .end = on_raw_end};
-	static const struct bk_dialer_config config = {.conn = &conn,
-	    .events = &events,
-	    .dialed = on_raw_dialed,
-	    .timeout = META_LIMIT};
-	struct bk_gate_frame hello = {.type = BK_GATE_HELLO,
-	    .version = BK_GATE_VERSION + 1,
-	    .timeout_ms = seconds * 1000};
-	char address[40];
-
-	*r = (struct raw){.dialer = {.loop = loop,
-			      .config = &config,
-			      .arg = r,
-			      .security = {.trust = trust,
-				  .envelope = &bk_gate_envelope,
-				  .name = "gate"}}};
-	(void)snprintf(address, sizeof(address), "tcp://127.0.0.1:%d",
-	    gate.port);
-	if (bk_dialer_connect_address(&r->dialer, address) == -1 ||
-	    !await_news(r))
-		abort();
-	if (earlier != NULL)
-		hello.ticket =
-		    (struct bk_bytes){earlier->ticket, earlier->ticket_len};
-	raw_send(r, &hello);
-	(void)await_news(r);
-}
-
-static void
-raw_create(struct raw *r, const char *path, enum bk_node_kind kind)
-{
-	raw_send(r,
-	    &(struct bk_gate_frame){.type = BK_GATE_CALL,
-		.call = &(struct bk_meta_call){.kind = BK_META_CALL_CREATE,
-		    .path = path,
-		    .node = kind}});
-}
-
 static void
 test_abandoned_write(void)
 {
 	struct raw old, fresh, other;
 
 	tap_case("a write on an abandoned connection never takes effect");
-	raw_open(&old, full, 600, NULL);
-	raw_open(&other, limited, 2, &old);
+	raw_open(&old, loop, gate.port, full, 600, NULL);
+	raw_open(&other, loop, gate.port, limited, 2, &old);
 	ok(other.session != 0 && other.session != old.session,
 	    "another key cannot resume the session");
 	raw_send(&other, &(struct bk_gate_frame){.type = BK_GATE_BYE});
 	(void)meta_await(&local, &other.has_ended);
 	/* The old connection does not notice its end, as if the network held it up. */
 	bk_conn_pause(old.dialer.conn, true);
-	raw_open(&fresh, full, 600, &old);
+	raw_open(&fresh, loop, gate.port, full, 600, &old);
 	ok(fresh.session == old.session, "the ticket resumes the session");
 	raw_create(&old, "/late", BK_NODE_PERSISTENT);
 	bk_conn_push(old.dialer.conn);
 	bk_conn_pause(old.dialer.conn, false);
-	ok(!await_news(&old), "the old connection ends without a reply");
+	ok(!raw_await(&old), "the old connection ends without a reply");
 	raw_create(&fresh, "/late", BK_NODE_PERSISTENT);
-	ok(await_news(&fresh) && fresh.status == BK_OK,
+	ok(raw_await(&fresh) && fresh.status == BK_OK,
 	    "its write had no effect");
 	bk_dialer_close(&old.dialer);
 	bk_dialer_close(&fresh.dialer);
@@ -174,9 +64,9 @@ test_expiry(void)
 	open_client(&c, full, 4);
 	is_int(meta_create(&c, "/lively", "", BK_NODE_EPHEMERAL), BK_OK,
 	    "take a lock");
-	raw_open(&silent, full, 5, NULL);
+	raw_open(&silent, loop, gate.port, full, 5, NULL);
 	raw_create(&silent, "/silent", BK_NODE_EPHEMERAL);
-	ok(await_news(&silent) && silent.status == BK_OK, "take another");
+	ok(raw_await(&silent) && silent.status == BK_OK, "take another");
 	ok(meta_await_node(&local, "/silent", false),
 	    "the silent one is released");
 	ok(meta_await(&local, &silent.has_ended), "its connection is closed");
@@ -184,7 +74,7 @@ test_expiry(void)
 	    "the other stays");
 	ok(local.result.stat.owner == bk_meta_session(c.meta),
 	    "local programs see its owner");
-	raw_open(&later, full, 2, &silent);
+	raw_open(&later, loop, gate.port, full, 2, &silent);
 	ok(later.session != 0 && later.session != silent.session,
 	    "an expired session cannot be resumed");
 	bk_dialer_close(&silent.dialer);
@@ -295,7 +185,7 @@ test_buffers(void)
 	for (size_t i = 0; i < N; i++) {
 		struct bk_buf *out;
 
-		raw_open(&r[i], trust, 600, NULL);
+		raw_open(&r[i], loop, gate.port, trust, 600, NULL);
 		out = bk_conn_out(r[i].dialer.conn);
 		(void)bk_buf_put_u32(out, SIZE + 1);
 		memset(bk_buf_reserve(out, SIZE), 0, SIZE);
@@ -444,12 +334,12 @@ test_invalid_frames(void)
 	struct raw r;
 
 	tap_case("an invalid frame ends the connection with an error");
-	raw_open(&r, full, 600, NULL);
+	raw_open(&r, loop, gate.port, full, 600, NULL);
 	raw_create(&r, "/a/../b", BK_NODE_PERSISTENT);
 	ok(meta_await(&local, &r.has_ended) && r.status == BK_EPROTO,
 	    "an invalid path");
 	bk_dialer_close(&r.dialer);
-	raw_open(&r, full, 600, NULL);
+	raw_open(&r, loop, gate.port, full, 600, NULL);
 	(void)bk_buf_put_u32(bk_conn_out(r.dialer.conn), 2 << 20);
 	bk_conn_flush(r.dialer.conn);
 	ok(meta_await(&local, &r.has_ended) && r.status == BK_ETOOBIG,

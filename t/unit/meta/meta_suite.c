@@ -651,14 +651,14 @@ test_embedded(void)
 }
 
 static void
-test_gate(void)
+test_gate(const char *zookeeper)
 {
 	struct gate_process gate;
 
-	gate_process_init(&gate, "own");
+	gate_process_init_zookeeper(&gate, "own", zookeeper);
 	config.trust = with_thread.trust = gate_process_trust("full");
 	cluster = gate.uri;
-	kind = "gate";
+	kind = zookeeper != NULL ? "gate over zookeeper" : "gate";
 	run_suite();
 	bk_trust_close(config.trust);
 	config.trust = with_thread.trust = NULL;
@@ -679,6 +679,9 @@ test_zookeeper(void)
 	kind = "zookeeper";
 	run_suite();
 	zookeeper_end(&z);
+	if (ok(zookeeper_start(&z, ""), "an empty ZooKeeper starts"))
+		test_gate(z.address);
+	zookeeper_end(&z);
 }
 
 int
@@ -694,7 +697,7 @@ main(int argc, char **argv)
 		return (c.meta == NULL ? 1 : meta_hold(&c, argv[2]));
 	}
 	test_embedded();
-	test_gate();
+	test_gate(NULL);
 	/* t/run sets this variable if the client or the server is absent. */
 	if (getenv("BK_TEST_ZOOKEEPER_LACKS") == NULL)
 		test_zookeeper();
