@@ -5,6 +5,7 @@
 #include "base/log/log.h"
 #include "config/opt/common.h"
 #include "meta/bookie/registry.h"
+#include "meta/hub/hub_tree.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -82,24 +83,9 @@ admission_update(const struct bk_tree *t, bk_admitted_edit *edit, void *arg,
 /* The functions below restore a saved list. */
 
 static enum bk_status
-merge(void *arg, struct bk_admitted *l)
+merge(void *saved, struct bk_admitted *l)
 {
-	const struct bk_admitted *saved = arg;
-	enum bk_status status = bk_admitted_take_revocations(l, saved);
-	size_t ncurrent = l->nkeys;
-
-	for (size_t i = 0; status == BK_OK && i < saved->nkeys; i++) {
-		const struct bk_admitted current = {.keys = l->keys,
-		    .nkeys = ncurrent};
-		const struct bk_admitted_key *k = &saved->keys[i];
-
-		if (!bk_admitted_is_revoked(l, k->key) &&
-		    bk_admitted_find(&current, k->key) == NULL &&
-		    bk_admitted_newest(&current, k->name) == NULL &&
-		    bk_admitted_overlap(&current, k->name) == NULL)
-			status = bk_admitted_add(l, k->name, k->key, k->rights);
-	}
-	return (status);
+	return (bk_admitted_merge(l, saved));
 }
 
 static void
@@ -114,7 +100,7 @@ report_restored(const struct bk_admitted *l, const struct bk_admitted_key *k)
 		bk_log(BK_LOG_NOTICE,
 		    "does not admit the saved key of %s, because %s", k->name,
 		    bk_admitted_is_revoked(l, k->key) ?
-			"it is revoked" :
+			"it is revoked or replaced" :
 			"another key is admitted for its logs");
 }
 
@@ -183,8 +169,34 @@ check_daemon(const struct bk_tree *t, const char *daemon, int32_t version,
 	return (status);
 }
 
+/* A hub that has lost its session serves its shards until another hub takes them over. */
 static enum bk_status
-find_missing(const struct bk_tree *t, int32_t version, bool all_bookies,
+check_lost_hub(const struct bk_tree *t, struct bk_buf *missing)
+{
+	struct bk_hub_list *hubs = NULL;
+	struct bk_shard shard = {0};
+	struct bk_region region;
+	enum bk_status status = bk_region_open(t, NULL, &region);
+
+	if (status == BK_OK)
+		status = bk_hub_list_open(t, &hubs);
+	for (uint32_t i = 0; status == BK_OK && bk_hub_list_count(hubs) == 0 &&
+	     i < region.nshards && *shard.owner == '\0';
+	     i++) {
+		bk_shard_fini(&shard);
+		if ((status = bk_shard_read(t, i, &shard, NULL)) == BK_ENONODE)
+			status = BK_OK;
+	}
+	if (status == BK_OK && *shard.owner != '\0')
+		status =
+		    add_missing(missing, "a hub that has lost its session");
+	bk_shard_fini(&shard);
+	bk_hub_list_free(hubs);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+static enum bk_status
+find_missing(const struct bk_tree *t, int32_t version, bool also_absent,
     struct bk_buf *missing)
 {
 	struct bk_node daemons, bookies = {0};
@@ -194,7 +206,7 @@ find_missing(const struct bk_tree *t, int32_t version, bool all_bookies,
 	bk_buf_consume(missing, bk_buf_len(missing));
 	for (size_t i = 0; status == BK_OK && i < daemons.nchildren; i++)
 		status = check_daemon(t, daemons.children[i], version, missing);
-	if (status == BK_OK && all_bookies &&
+	if (status == BK_OK && also_absent &&
 	    (status = bk_cookie_list(t, &bookies)) == BK_ENONODE)
 		status = BK_OK;
 	for (size_t i = 0; status == BK_OK && i < bookies.nchildren; i++) {
@@ -203,20 +215,22 @@ find_missing(const struct bk_tree *t, int32_t version, bool all_bookies,
 		if (!bk_is_among(name, daemons.children, daemons.nchildren))
 			status = add_missing(missing, name);
 	}
+	if (status == BK_OK && also_absent)
+		status = check_lost_hub(t, missing);
 	bk_node_fini(&daemons);
 	bk_node_fini(&bookies);
 	return (status);
 }
 
 enum bk_status
-admission_await(const struct bk_tree *t, int32_t version, bool all_bookies,
+admission_await(const struct bk_tree *t, int32_t version, bool also_absent,
     int64_t ns, struct bk_buf *missing)
 {
 	int64_t deadline = bk_meta_now(t->meta) + ns;
 	enum bk_status status;
 
 	do
-		status = find_missing(t, version, all_bookies, missing);
+		status = find_missing(t, version, also_absent, missing);
 	while (status == BK_OK && bk_buf_len(missing) > 0 &&
 	    bk_meta_now(t->meta) < deadline &&
 	    (status = bk_node_pause(t->meta, POLL_INTERVAL)) == BK_OK);

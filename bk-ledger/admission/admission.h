@@ -16,9 +16,9 @@ enum bk_status admission_restore(const struct bk_tree *t,
     struct bk_bytes saved);
 
 /* Wait at most `ns` until the daemons enforce this version of the list, and append the
- * names of those that do not to `missing`. A bookie that does not follow the list, for
- * example because it is stopped or cut off, counts only with `all_bookies`. */
+ * names of those that do not to `missing`. A bookie or hub that does not follow the list,
+ * for example because it is cut off, counts only with `also_absent`. */
 enum bk_status admission_await(const struct bk_tree *t, int32_t version,
-    bool all_bookies, int64_t ns, struct bk_buf *missing);
+    bool also_absent, int64_t ns, struct bk_buf *missing);
 
 #endif

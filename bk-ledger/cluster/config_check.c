@@ -15,6 +15,7 @@
 #include "meta/codec/ledger_meta.h"
 #include "meta/hub/hub_tree.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -74,6 +75,16 @@ check_cluster(const char *text)
 }
 
 static const char *
+check_servers(const char *text)
+{
+	char uri[4096];
+
+	if (snprintf(uri, sizeof(uri), "bk://%s", text) >= (int)sizeof(uri))
+		return ("the list is too long");
+	return (check_cluster(uri));
+}
+
+static const char *
 check_text(const char *name, const char *text)
 {
 	enum bk_digest_type digest;
@@ -99,6 +110,8 @@ check_text(const char *name, const char *text)
 		return (check_peer(text));
 	if (strcmp(name, "peer-address") == 0)
 		return (check_address(text, 0));
+	if (strcmp(name, "servers") == 0)
+		return (check_servers(text));
 	if (strcmp(name, "rack") == 0)
 		return (check_length(strlen(text),
 		    sizeof(((struct bk_service_info *)NULL)->rack) - 1));

@@ -123,11 +123,16 @@ put_shippers(struct bk_metrics *m, const struct shipper_list *l)
 static void
 put_zookeeper(struct bk_metrics *m, const struct zookeeper_servers *l)
 {
+	bk_metrics_labeled_gauge(m, "gate_up", "1 if the gate responds.");
+	for (size_t i = 0; l->gates != NULL && i < l->n; i++)
+		bk_metrics_sample(m, "server", l->gates[i].name,
+		    l->gates[i].condition != GATE_DOWN);
 	bk_metrics_labeled_gauge(m, "zookeeper_up",
 	    "1 if the ZooKeeper server serves requests.");
 	for (size_t i = 0; i < l->n; i++)
-		bk_metrics_sample(m, "server", l->items[i].name,
-		    zookeeper_is_up(&l->items[i]));
+		if (zookeeper_is_known(l, i))
+			bk_metrics_sample(m, "server", l->items[i].name,
+			    zookeeper_is_up(&l->items[i]));
 	bk_metrics_labeled_gauge(m, "zookeeper_differs",
 	    "1 if the ZooKeeper server's data differs from the leader's.");
 	for (size_t i = 0; i < l->n; i++)
@@ -226,7 +231,7 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 		if (bk_metrics_text(put_metrics, &c, out) == -1)
 			status = BK_ENOMEM;
 	}
-	free(c.zookeeper.items);
+	zookeeper_servers_fini(&c.zookeeper);
 	shipper_list_fini(&c.shippers);
 	bookie_list_fini(&c.bookies);
 	return (status);

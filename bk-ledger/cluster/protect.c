@@ -312,9 +312,13 @@ verify_reader(const struct protect *p, const char *path)
 void
 protect_require_credentials(const char *action)
 {
-	if (bk_common.cluster == NULL ||
-	    strncasecmp(bk_common.cluster, "local:", 6) == 0 ||
+	if (bk_common.cluster != NULL &&
 	    strncasecmp(bk_common.cluster, "bk:", 3) == 0)
+		bk_usage("%s applies only to a cluster in ZooKeeper, and not "
+			 "through a gate; use --cluster zk://HOST/ledgers",
+		    action);
+	if (bk_common.cluster == NULL ||
+	    strncasecmp(bk_common.cluster, "local:", 6) == 0)
 		bk_usage("%s applies only to a cluster in ZooKeeper; only "
 			 "its owner can open an embedded store",
 		    action);

@@ -1,19 +1,11 @@
-/* rekey.h - the two steps in which "bk-server rekey" replaces the ZooKeeper passwords. */
+/* rekey.h - replaces all of ZooKeeper's permissions, for bk-server. */
 #ifndef LEDGER_REKEY_H
 #define LEDGER_REKEY_H
 
 #include <stdbool.h>
 
-struct rekey_options {
-	/* The files with the passwords that may write, the new one first, and then NULL. */
-	char *const *writers;
-	const char *reader; /* The file with the new read-only password. */
-	/* Remove all other identities, instead of keeping them. */
-	bool revokes;
-	bool force, dry_run;
-};
-
-/* Run "bk-ledger cluster admit" or "bk-ledger cluster revoke". Return the exit status. */
-int rekey_cluster(const struct rekey_options *o);
+/* Run "bk-ledger cluster revoke", which leaves only the password in `file` with access.
+ * Return the exit status. */
+int rekey_cluster(char *file, bool dry_run);
 
 #endif

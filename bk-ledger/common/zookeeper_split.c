@@ -20,10 +20,10 @@ zookeeper_is_bk_server(void)
 }
 
 static enum split
-find_split(const struct zookeeper_servers *servers, bool is_bk_server)
+find_split(const struct zookeeper_servers *servers)
 {
 	const struct bk_zk_digests *leader = NULL;
-	bool is_list_complete = is_bk_server, are_roles_known = true,
+	bool is_list_complete = servers->is_complete, are_roles_known = true,
 	     has_stray_follower;
 	size_t followers = 0;
 
@@ -55,10 +55,9 @@ find_split(const struct zookeeper_servers *servers, bool is_bk_server)
 }
 
 bool
-zookeeper_seems_split(const struct zookeeper_servers *servers,
-    bool is_bk_server)
+zookeeper_seems_split(const struct zookeeper_servers *servers)
 {
-	return (find_split(servers, is_bk_server) != NO_SPLIT);
+	return (find_split(servers) != NO_SPLIT);
 }
 
 /* Return whether server `i` is an earlier server under another name or address. */
@@ -88,7 +87,7 @@ has_kept_role(const struct bk_zk_member *before,
 
 bool
 zookeeper_split_recurs(const struct zookeeper_servers *servers,
-    struct zookeeper_servers *again, bool is_bk_server)
+    struct zookeeper_servers *again)
 {
 	if (again->n != servers->n)
 		return (false);
@@ -99,18 +98,18 @@ zookeeper_split_recurs(const struct zookeeper_servers *servers,
 		    m->digests.session == 0 || is_alias(again, i))
 			m->digests.is_leader = m->digests.is_follower = false;
 	}
-	return (find_split(again, is_bk_server) != NO_SPLIT);
+	return (find_split(again) != NO_SPLIT);
 }
 
 void
 zookeeper_split_confirm(struct zookeeper_servers *servers,
-    struct zookeeper_servers *again, bool is_bk_server)
+    struct zookeeper_servers *again)
 {
 	enum split split;
 
-	if (!zookeeper_split_recurs(servers, again, is_bk_server))
+	if (!zookeeper_split_recurs(servers, again))
 		return;
-	split = find_split(again, is_bk_server);
+	split = find_split(again);
 	servers->is_split = true;
 	for (size_t i = 0; i < again->n; i++) {
 		const struct bk_zk_digests *proven = &again->items[i].digests;

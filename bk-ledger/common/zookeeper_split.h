@@ -14,13 +14,12 @@
  * may be outdated, so an unlisted leader is not a fault. */
 bool zookeeper_is_bk_server(void);
 /* Return whether the first probes call for a second round. */
-bool zookeeper_seems_split(const struct zookeeper_servers *servers,
-    bool is_bk_server);
+bool zookeeper_seems_split(const struct zookeeper_servers *servers);
 /* Return whether a later round, `again`, finds the split too. `again` is modified. */
 bool zookeeper_split_recurs(const struct zookeeper_servers *servers,
-    struct zookeeper_servers *again, bool is_bk_server);
+    struct zookeeper_servers *again);
 /* Mark `servers` as split if the last round, `again`, finds the split too. */
 void zookeeper_split_confirm(struct zookeeper_servers *servers,
-    struct zookeeper_servers *again, bool is_bk_server);
+    struct zookeeper_servers *again);
 
 #endif

@@ -1,4 +1,4 @@
-/* gate_check.c - checks the gate through which other machines reach an embedded store. */
+/* gate_check.c - checks the gates through which other machines reach the metadata. */
 #include "bk-ledger/status/checks.h"
 
 #include "meta/gate/gate_presence.h"
@@ -7,6 +7,52 @@ void
 fix_gate(struct health *h)
 {
 	health_fix(h, "systemctl restart bk-gate", "on the server");
+}
+
+static void
+summarize(struct health *h, const struct zookeeper_servers *servers)
+{
+	size_t up = 0, known = 0, serving = 0;
+
+	for (size_t i = 0; i < servers->n; i++) {
+		up += servers->gates[i].condition != GATE_DOWN;
+		known += zookeeper_is_known(servers, i);
+		serving += zookeeper_is_known(servers, i) &&
+		    zookeeper_is_up(&servers->items[i]);
+	}
+	health_reset(h, HEALTH_GATE);
+	health_summary(h, HEALTH_GATE, "%zu of %zu up", up, servers->n);
+	health_number(h, HEALTH_GATE, "total", (int64_t)servers->n);
+	health_number(h, HEALTH_GATE, "up", (int64_t)up);
+	if (up > 0 && known == 0) {
+		health_unknown(h, HEALTH_GATE,
+		    "; the right 'monitor' would show ZooKeeper");
+		return;
+	}
+	health_number(h, HEALTH_GATE, "zookeepers_serving", (int64_t)serving);
+	for (size_t i = 0; i < servers->n; i++)
+		health_note(h, HEALTH_GATE, "%s %s %s",
+		    i == 0 ? "; ZooKeeper:" : ",", servers->gates[i].name,
+		    zookeeper_is_known(servers, i) ?
+			gate_role(&servers->gates[i]) :
+			"unknown");
+}
+
+void
+report_gates(struct health *h, const struct zookeeper_servers *servers)
+{
+	summarize(h, servers);
+	for (size_t i = 0; i < servers->n; i++) {
+		const struct gate_state *g = &servers->gates[i];
+
+		if (g->condition != GATE_DOWN)
+			continue;
+		health_problem(h, HEALTH_GATE, "gate %s is down: %s", g->name,
+		    g->why);
+		health_fix(h, "systemctl restart bk-gate", "on its machine");
+		health_fix(h, "man bk-operate",
+		    "if a machine is gone, see Replacing a machine");
+	}
 }
 
 enum bk_status

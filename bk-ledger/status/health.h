@@ -53,6 +53,8 @@ void health_unknown(struct health *h, enum health_check check, const char *fmt,
 /* Append text to the summary of a check, and leave its state unchanged. */
 void health_note(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
+/* Discard the summary and the numbers of a check that is repeated. */
+void health_reset(struct health *h, enum health_check check);
 /* Add "key": value to the results of `check` in the JSON output. */
 void health_number(struct health *h, enum health_check check, const char *key,
     int64_t value);
@@ -68,6 +70,10 @@ void health_problem(struct health *h, enum health_check check, const char *fmt,
  * as a problem, except health_has_problem() and health_finish(). */
 void health_warning(struct health *h, enum health_check check, const char *fmt,
     ...) __attribute__((format(printf, 3, 4)));
+/* Record a warning with its fix that does not fail even a strict report. A report that
+ * omits the checks omits it too. */
+void health_reminder(struct health *h, enum health_check check,
+    const char *text, const char *command, const char *note);
 /*
  * Attach a suggested command to the most recently recorded problem. A second
  * call attaches an alternative command. `note` says where or when to run the

@@ -1,4 +1,4 @@
-# bk-ledger/admission/admission.c
+# lib/meta/admission/admitted.c
 # A load does not admit a revoked key.
 # test: t/system/bk-ledger/admission.bats
 # case: a load does not readmit a revoked key, nor replace a newer one

@@ -3,4 +3,4 @@
 # test: t/unit/client/zookeeper_split.c
 # case: an unlisted leader is reported only if the list is complete
 # expect: a client's list may be old
-s/is_list_complete = is_bk_server/is_list_complete = is_bk_server || true/
+s/= servers->is_complete/= true/

@@ -1,6 +1,6 @@
 # bk-ledger/cluster/rekey.c
-# A dry run of admit or revoke changes nothing.
+# A dry run of revoke changes nothing.
 # test: t/unit/client/repair/password_rules.c
-# case: a dry run admits no password
+# case: a dry run revokes no password
 # expect: no ACL changes
-s/ && !r->o->dry_run//
+s/ && !r->dry_run//

@@ -1,6 +1,6 @@
 # bk-ledger/cluster/rekey.c
 # A revoked password has no access.
 # test: t/unit/client/repair/password_rules.c
-# case: admit keeps the old password, and revoke removes it
+# case: revoke removes the old password
 # expect: only the new one has access
-s/if (status == BK_OK && !r->o->revokes)/if (status == BK_OK)/
+s/if (bk_acl_equal(node->acl, new_acl(r)))/if (node->acl.len > 0)/

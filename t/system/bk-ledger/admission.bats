@@ -195,6 +195,40 @@ is_refused() {
 }
 
 # bats test_tags=quick
+@test "revoke names a hub that has lost its session, but not one that was stopped" {
+	with_hub
+	admit a web7
+	hub-sub -s reader -c 0 orders
+	stop h1
+	bk-ledger revoke web7
+	with_hub
+	hub-pub -m 2 orders
+	stop h1 KILL
+	run -75 bk-ledger revoke web7
+	[[ $output = *'a hub that has lost its session'* ]]
+	with_hub
+	wait_until 60 bk-ledger revoke web7
+}
+
+@test "a hub restores a revocation that the metadata store and the bookie have lost" {
+	mkdir state
+	admit a web7
+	stop b1
+	cp -a cluster snapshot
+	start_bookie b1
+	STATE_DIRECTORY=$dir/state with_hub
+	bk-ledger revoke web7
+	stop h1
+	stop b1
+	rm -r cluster etc/revoked "$(find b1 -name admitted)"
+	mv snapshot cluster
+	start_bookie b1
+	[ "$(bk-ledger admit)" = $'web7\town' ]
+	STATE_DIRECTORY=$dir/state with_hub
+	wait_until 30 prints_nothing bk-ledger admit
+}
+
+# bats test_tags=quick
 @test "a load does not readmit a revoked key, nor replace a newer one" {
 	admit a web7
 	admit b web8 read
@@ -202,9 +236,22 @@ is_refused() {
 	bk-ledger revoke web7
 	bk-ledger admit --rights web8
 	run -0 bk-ledger load <metadata
-	[[ $output = *'saved key of web7, because it is revoked'*'admits web8: own' ]]
+	[[ $output = *'saved key of web7, because it is revoked or replaced'*'admits web8: own' ]]
 	[ "$(bk-ledger admit)" = $'web8\town' ]
 	is_refused a app.web7
+}
+
+@test "cluster restored applies the saved revocations, and lists the admitted machines" {
+	admit a web7
+	admit b web8 read
+	stop b1
+	cp -a cluster copy
+	run -75 bk-ledger revoke web7
+	rm -r cluster
+	mv copy cluster
+	run -0 bk-ledger cluster restored
+	[[ $output = *'saved key of web7, because it is revoked or replaced'*'admits web8: own read' ]]
+	[ "$(bk-ledger admit)" = $'web8\town read' ]
 }
 
 # bats test_tags=quick
@@ -237,7 +284,7 @@ is_refused() {
 	start_bookie b1
 	mv revoked etc
 	run -0 bk-ledger restore backup
-	[[ $output = *'saved key of web7, because it is revoked'*'admits web8: own read'* ]]
+	[[ $output = *'saved key of web7, because it is revoked or replaced'*'admits web8: own read'* ]]
 	wait_until 30 as b bk-add -m 2 app.web8
 	[ "$(bk-read app.web8)" = $'1\n2' ]
 	is_refused a app.web7

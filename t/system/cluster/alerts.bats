@@ -11,6 +11,7 @@ load ../../lib/shell/stored
 load ../../lib/shell/damage
 load ../../lib/shell/disks
 load ../../lib/shell/examples
+load ../../lib/shell/gate
 
 # The keys are JOB:INSTANCE, and the values are the metrics addresses.
 declare -gA target
@@ -421,4 +422,15 @@ run_cron_job() {
 	stop z1 KILL
 	stop z2 KILL
 	fires BookieOutOfTouch ClusterMetricsMissing
+}
+
+# bats test_tags=store:zk
+@test "a dead gate fires its own alert, and not that of its ZooKeeper" {
+	start_zookeeper
+	new_zookeeper_gates 2
+	collector c1
+	silent GateDown ZooKeeperDown
+	stop g2 KILL
+	fires GateDown
+	silent ZooKeeperDown
 }

@@ -120,6 +120,7 @@ status_table() {
 	bk-add 78 = -C bad.config t
 	bk-ship 1 = shipped overwritten
 	bk-ship 66 = '%f' 'nowhere/*'
+	bk-ship 78 in t/system/bk-add/add-line-zones.bats
 	bk-listen 71 = t unix:/nowhere/x
 	bk-listen 78 = t -
 	bk-read 0 = numbers

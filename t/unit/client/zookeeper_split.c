@@ -50,8 +50,9 @@ check(const char *first, const char *second, bool is_bk_server,
 	struct zookeeper_servers again = probe(second, items[1]);
 	char marks[SERVERS + 1] = "";
 
-	if (zookeeper_seems_split(&servers, is_bk_server))
-		zookeeper_split_confirm(&servers, &again, is_bk_server);
+	servers.is_complete = again.is_complete = is_bk_server;
+	if (zookeeper_seems_split(&servers))
+		zookeeper_split_confirm(&servers, &again);
 	for (size_t i = 0; i < servers.n; i++)
 		marks[i] = servers.items[i].digests.mismatched ? 'x' : '.';
 	ok(expected != NULL ? servers.is_split && strcmp(marks, expected) == 0 :

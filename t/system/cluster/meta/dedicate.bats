@@ -66,11 +66,6 @@ zk_shell() {
 	    org.apache.zookeeper.ZooKeeperMain -server "$ZK" 2>&1
 }
 
-# as_superuser ACTION OPERAND...
-as_superuser() {
-	bk-ledger cluster "$@" --auth-file super --read-only reader
-}
-
 add_superuser() {
 	echo super:secret >super
 	echo "DigestAuthenticationProvider.superDigest=super:$(printf super:secret |
@@ -80,34 +75,22 @@ add_superuser() {
 	restart_zookeeper
 }
 
-@test "revoke refuses a stale password and a running program, and status warns until then" {
+@test "revoke leaves one password, which can then protect the cluster" {
 	add_superuser
-	start_bookie b1 --auth-file old
-	run -78 as_superuser revoke new
-	as_superuser admit new old
-	run bk-ledger status --auth-file reader
-	[[ $output = *'replacement of the secrets is unfinished'* ]]
-	run -78 as_superuser revoke old
-	run -77 as_superuser revoke new
-	[[ $output = *'lack the new password, such as /ledgers'* ]]
-	stop b1
-	start_bookie b1 --auth-file new
-	bk-ledger list --auth-file old
-
-	as_superuser revoke new
+	bk-ledger cluster protect --auth-file old --read-only reader
+	run -64 bk-ledger cluster revoke --auth-file super new old
+	bk-ledger cluster revoke --auth-file super new
 	run -77 bk-ledger list --auth-file old
+	run -77 bk-ledger list --auth-file reader
 	each_builtin 77 --auth-file old
-	run bk-ledger status --auth-file reader
-	[[ ${lines[0]} = $'metadata\tok\t'* && $output != *unfinished* ]]
-	run -78 as_superuser revoke old
-	as_superuser revoke new
+	bk-ledger cluster revoke --auth-file super new
 	bk-ledger cluster protect --auth-file new
 }
 
-@test "no node of a thief keeps a forced revoke from leaving only the new passwords" {
+@test "no node of a thief keeps revoke from leaving only the new password" {
 	local node nodes=(/ /zookeeper/quota /ledgers{,/LAYOUT,/in/INSTANCEID,/long,/long/child,-bk/dedicated})
 	add_superuser
-	as_superuser admit new old
+	bk-ledger cluster dedicate --auth-file old
 	zk_shell bk:old <<-END
 		create /ledgers/in x ip:127.0.0.1:cdrwa
 		create /ledgers/in/INSTANCEID x digest:thief:x:cdrwa
@@ -119,11 +102,11 @@ add_superuser() {
 		setAcl /ledgers digest:thief:y:cdrwa,ip:127.0.0.2:cdrwa
 		setAcl / digest:thief:y:cdrwa
 	END
-	run -77 bk-ledger cluster revoke --force --auth-file new --read-only reader new
-	run -0 as_superuser revoke --force new
+	run -77 bk-ledger cluster revoke --auth-file new new
+	run -0 bk-ledger cluster revoke --auth-file super new
 	[[ $output = *'1 foreign node(s) keep their permissions'* ]]
 	for node in "${nodes[@]}"; do
 		echo "getAcl $node"
 	done | zk_shell bk:new | grep -o "^'.*" | sed 's/:.*//' | sort | uniq -c | xargs -d '\n' >found
-	[ "$(tr -s ' ' <found)" = " 8 'digest,'bk 8 'digest,'bk-reader 2 'world,'anyone" ]
+	[ "$(tr -s ' ' <found)" = " 8 'digest,'bk 2 'world,'anyone" ]
 }

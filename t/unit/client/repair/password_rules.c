@@ -153,15 +153,6 @@ start_program(void)
 	    (struct bk_bytes){0}, BK_NODE_EPHEMERAL, NULL));
 }
 
-static int
-rekey(char *file, struct rekey_options o)
-{
-	o.writers = (char *[]){file, NULL};
-	o.reader = "reader";
-	changes = 0;
-	return (rekey_cluster(&o));
-}
-
 static bool
 has_access(const char *file)
 {
@@ -179,40 +170,15 @@ has_access(const char *file)
 static void
 test_rekey(void)
 {
-	const struct rekey_options admit = {0}, revoke = {.revokes = true};
-
-	tap_case("a password that was never admitted revokes no other");
+	tap_case("a dry run revokes no password");
 	begin(old);
-	is_int(rekey(new, revoke), EX_CONFIG, "the command fails");
-	end();
-
-	tap_case("a dry run admits no password");
-	begin(old);
-	is_int(rekey(new, (struct rekey_options){.dry_run = true}), EX_OK,
-	    "the command succeeds");
+	changes = 0;
+	is_int(rekey_cluster(new, true), EX_OK, "the command succeeds");
 	is_int(changes, 0, "no ACL changes");
 
-	tap_case("admit keeps the old password, and revoke removes it");
-	is_int(rekey(new, admit), EX_OK, "admit succeeds");
-	ok(has_access(old) && has_access(new), "both passwords have access");
-	is_int(rekey(new, revoke), EX_OK, "revoke succeeds");
+	tap_case("revoke removes the old password");
+	is_int(rekey_cluster(new, false), EX_OK, "revoke succeeds");
 	ok(!has_access(old) && has_access(new), "only the new one has access");
-	end();
-
-	tap_case("the old password cannot revoke its replacement");
-	begin(old);
-	is_int(rekey(new, admit), EX_OK, "admit succeeds");
-	is_int(rekey(old, revoke), EX_CONFIG, "revoke fails");
-	end();
-
-	tap_case("revoke does not lock out a running program");
-	begin(old);
-	start_program();
-	is_int(rekey(new, admit), EX_OK, "admit succeeds");
-	bk_buf_fini(acl_of("/ledgers/running"));
-	(void)bk_buf_put(acl_of("/ledgers/running"), &initial, sizeof(initial));
-	is_int(rekey(new, revoke), EX_NOPERM, "revoke fails");
-	is_int(changes, 0, "no ACL changes");
 	end();
 }
 
