@@ -1,25 +1,31 @@
 #!/bin/bash
-# admit.sh: gives a machine a key of its own on a single server, and installs that key on
-# the machine.
+# admit.sh: gives a machine a key of its own, and installs that key on the machine.
 # shellcheck disable=SC2154 # variables of machines.sh, server-keys.sh and single-server.sh
 
 machine_keys=/etc/bk/client-keys
 
+# This line in a machine's settings keeps later imports from changing %h.
+keeps_host_line='# %h stands for the host name, under which this machine may have logs.'
+
+# Sets $cluster to the URI of the gates. A single server keeps its keys until it has moved.
 require_gate() {
-	is_single_server ||
-	    die 78 "this machine has no gate, which only a single server from 'bk-server keys" \
-		"NAME' has; with several servers, use 'bk-server export client' and 'bk-server rekey'"
-	read_gate
+	if [ -e "$gate_file" ]; then
+		# shellcheck disable=SC2034 # for ledger
+		keys=${gate_file%/*} ledger_options=(-C /etc/bk/config)
+		read_gate
+		cluster=bk://${gate%:"$gate_port"}
+	elif has_quorum_password && ! has_store; then
+		read_machines
+		uses_gates || die 78 'this cluster does not use gates yet; follow' \
+		    '"Converting a cluster to gates" in bk-operate(7)'
+	else
+		die 78 "this machine has no gate; run the command on a server from 'bk-server keys'"
+	fi
 }
 
-# Prints the settings of an admitted machine. Its writers keep as many copies as the server's.
 machine_settings() {
-	local name
-	printf '%s\n' "cluster \"bk://${gate%:"$gate_port"}\"" "key-file $machine_keys/machine.key" \
+	printf '%s\n' "cluster \"$cluster\"" "key-file $machine_keys/machine.key" \
 	    "peers-file $machine_keys/peers"
-	for name in ensemble write-quorum ack-quorum; do
-		[ "$(setting $name %w)" = 'built in' ] || echo "$name $(setting $name %v)"
-	done
 }
 
 # admit_machine NAME [RIGHT...]: the file "admitted" has the name and the rights.
@@ -82,11 +88,20 @@ had_own_logs() {
 	((status == 0)) || { ((status == 2)) && ! grep -q '^host ' $machine_keys/config; }
 }
 
+# Succeeds if the machine has the keys that all clients of a cluster without gates share.
+has_shared_keys() {
+	[[ -e $machine_keys/config && ! -e $machine_keys/admitted ]]
+}
+
 # Makes the admitted name the default for %h, unless the shippers would then store their
 # files a second time. The new key revokes the old one, so it is installed before it is used.
 choose_host() {
 	local dir=$new/client-keys name keeps_host=
 	name=$(admitted_name "$dir")
+	if has_shared_keys || grep -qsxF "$keeps_host_line" $machine_keys/config; then
+		echo "$keeps_host_line" >>"$dir/config"
+		return
+	fi
 	[ "$name" != "$HOSTNAME" ] || return 0
 	grep -qsxF "host $name" $machine_keys/config || ! had_own_logs || keeps_host=yes
 	[ ! -e $machine_keys/admitted ] || put_file $machine_keys/machine.key "$(<"$dir/machine.key")"
@@ -100,18 +115,29 @@ choose_host() {
 	fi
 }
 
-# unit_log UNIT: prints a log name of this supplied unit, with %h and %f unexpanded.
+# unit_variable FILE NAME [DEFAULT]: prints the last value of a variable, without quotes.
+unit_variable() {
+	{ echo "$2=${3-}"; cat "/etc/bk/$1" 2>/dev/null || :; } | tr -d "\"'\r" |
+	    sed -e :a -e '/\\$/ { N; s/\\\n//; ba; }' |
+	    sed -n "s/^[[:blank:]]*$2[[:blank:]]*=[[:blank:]]*//p" | tail -n 1
+}
+
+# unit_log UNIT HOST: prints a log name of this supplied unit, with %f unexpanded.
 unit_log() {
-	local instance=${1#*@} file log
+	local instance=${1#*@} host=$2 file log own=
 	instance=${instance%.service}
 	case $1 in
 	bk-ship@*) file=add-$instance.env log=$instance.%h ;;
 	bk-ship-dir@*) file=ship-dir-$instance.env log=$instance.%h.%f ;;
 	bk-listen.*) file=listen.env log=received.%h ;;
-	*) echo journal.%h && return ;;
+	*) file=journal.env log=journal.%h ;;
 	esac
-	{ echo "LOG=$log"; cat "/etc/bk/$file" 2>/dev/null || :; } | tr -d "\"'\r" |
-	    sed -n 's/^[[:blank:]]*LOG[[:blank:]]*=[[:blank:]]*\([^[:blank:]]\+\).*/\1/p' | tail -n 1
+	[ "$file" = journal.env ] || read -r own _ <<<"$(unit_variable "$file" LOG)"
+	log=${own:-$log}
+	[[ ! " $(unit_variable "$file" OPTIONS)" =~ .*[[:blank:]]--host[=[:blank:]]+([^[:blank:]]+) ]] ||
+	    host=${BASH_REMATCH[1]}
+	[[ $log != *%f* ]] || host=${host//./_}
+	echo "${log//%h/$host}"
 }
 
 list_uncovered_units() {
@@ -123,9 +149,7 @@ list_uncovered_units() {
 	for path in /etc/systemd/system/*.wants/bk-{ship@*,ship-dir@*,journal.service,listen.s*}; do
 		[ -L "$path" ] || continue
 		unit=${path##*/}
-		log=$(unit_log "$unit")
-		[[ $log != *%f* ]] || log=${log//%h/${host//./_}}
-		log=${log//%h/$host}
+		log=$(unit_log "$unit" "$host")
 		ledger admit --test "${log//%f/FILE}" "$name" "${rights[@]}" &>/dev/null && continue
 		log=${log//%f/*}
 		say "the rights do not cover the log $log of $unit; on the server, run:" \
@@ -133,17 +157,41 @@ list_uncovered_units() {
 	done
 }
 
+# The bookie of a server that has just failed is silent until its session expires.
+test_bookies() {
+	local output end=$((SECONDS + 20))
+	while :; do
+		output=$(ledger bookies -o '%s %a\n' 2>&1) ||
+		    die 69 "the key is installed, but the gate cannot be used:"$'\n'"$output"
+		grep -q '^up ' <<<"$output" || break
+		grep -qE '^(silent|bk-ledger:) ' <<<"$output" || return 0
+		((SECONDS < end)) || break
+		sleep 1
+	done
+	die 69 "the key is installed, but a bookie cannot be used:"$'\n'"$output"
+}
+
 # A hub that names a missing right has accepted the key.
 test_servers() {
 	local output
-	output=$(ledger bookies -o '%s %a\n' 2>&1) ||
-	    die 69 "the key is installed, but the gate cannot be used:"$'\n'"$output"
-	if ! grep -q '^up ' <<<"$output" || grep -qE '^(silent|bk-ledger:) ' <<<"$output"; then
-		die 69 "the key is installed, but a bookie cannot be used:"$'\n'"$output"
-	fi
+	test_bookies
 	output=$(timeout 30 /usr/local/bin/hub-sub -C /etc/bk/config --list 2>&1 >/dev/null) ||
 	    [[ $output = *'needs the right'* ]] ||
 	    die 69 "the key is installed, but no hub can be used:"$'\n'"$output"
+}
+
+# Programs keep the servers that they learn from a gate in a directory beside the peers
+# file. It is a link to a place where the supplied units may write.
+prepare_learnt_servers() {
+	local dir=${own_settings%/*}/learnt-servers
+	[ -d "${dir%/*}" ] || install -d -m 755 "${dir%/*}"
+	install -d -g bk-writers -m 2775 "$dir"
+	ln -sfT "$dir" $machine_keys/learnt-servers
+}
+
+# server_key DIR
+server_key() {
+	awk '$1 == "*" { print $2 }' "$1/peers"
 }
 
 # import_admitted [--force]: installs the output of "bk-server admit" from $new.
@@ -153,7 +201,7 @@ import_admitted() {
 	refuse_own_store
 	lock_keys
 	if [[ -e $machine_keys && -z ${1-} ]] &&
-	    ! { [ -e $machine_keys/admitted ] && grep -qxFf "$dir/peers" $machine_keys/peers; }; then
+	    ! grep -qxFf <(server_key "$dir") <(server_key $machine_keys); then
 		die 73 "$machine_keys belongs to another server; nothing was changed;" \
 		    "to replace it, use 'bk-server import --replace --force'"
 	fi
@@ -170,8 +218,10 @@ import_admitted() {
 			mv "$dir/$file" $machine_keys
 		done
 		sync $machine_keys
+		rm -f $machine_keys/{{reader,writer,admin}.key,{reader,writer}.auth,moving}
 	fi
 	install_keys "$new"
+	prepare_learnt_servers
 	list_uncovered_units
 	test_servers
 }

@@ -96,7 +96,9 @@ apply_change() {
 	    as_bk bash -ec "$(declare -f put_file); put_file \"\$@\"" - \
 		"$data/membership" "$(membership)"
 	put_file "$keys/quorum.auth" "${password%% *}"
-	set_cluster "zk://$(host_list)/${cluster#zk://*/}"
+	set_cluster "$(cluster_uri)"
+	# The gate tells the admitted machines the new list.
+	reload_daemons
 }
 
 do_machines() {
@@ -105,12 +107,13 @@ do_machines() {
 	parse_machines "$@" || exit 64
 	wanted=("${machines[@]}")
 	[[ -e $keys || ! -e /etc/bk/client-keys ]] ||
-	    die 78 'this machine is not a server; run the command on the kept servers, and then' \
-		"give this client the new list with 'bk-server import --replace'"
+	    die 78 'this machine is not a server; run the command on the kept servers'
 	has_quorum_password ||
 	    die 78 "only a cluster with the keys of 'bk-server keys' can change its list"
 	lock_keys
 	require_installed_keys
+	! has_gate || [ "$(transport)" = tls ] ||
+	    die 78 'first finish "Converting a cluster to gates" in bk-operate(7)'
 	find_own_entry
 	is_interrupted || require_same_membership
 	if [ "${wanted[*]}" != "${machines[*]}" ]; then

@@ -14,16 +14,21 @@ data=/var/lib/bk-zookeeper
 store=/var/lib/bk-cluster/store
 quorum_port=2888
 election_port=3888
+jars=/usr/share/java/zookeeper.jar:/usr/share/java/netty-codec.jar:/usr/share/java/slf4j-simple.jar
 
 # A machine that still uses the store of bk-cluster keeps its new keys aside, because they
 # would direct its programs to a cluster that is not ready. "bk-server move" installs them.
 waiting_keys=/etc/bk/new-keys
 keys=/etc/bk/server-keys
 config=/etc/bk/config
-if [[ ! -e $keys && -e $waiting_keys/server-keys ]]; then
+if [ -e $waiting_keys/server-keys ]; then
 	keys=$waiting_keys/server-keys
 	config=$keys/config
 fi
+
+# The default port in a list of machines: that of the gates, or without them, of ZooKeeper.
+list_port=3180
+! grep -qs '^cluster[[:blank:]=]*"zk:' "$keys/config" || list_port=2181
 
 # Only a single server has this file, with the address of its gate.
 gate_file=/etc/bk/server-keys/gate
@@ -32,7 +37,31 @@ gate_file=/etc/bk/server-keys/gate
 own_settings=/var/lib/bk-cluster/config
 
 is_single_server() {
-	[ -e $gate_file ]
+	[[ -e $gate_file && ! -e $waiting_keys/server-keys ]]
+}
+
+# Succeeds if this machine runs a gate in front of its ZooKeeper.
+has_gate() {
+	grep -qs '^bk-gate\.cluster' "$keys/config"
+}
+
+# Succeeds if the programs reach the metadata through the gates. Call read_machines first.
+uses_gates() {
+	[[ $cluster = bk://* ]]
+}
+
+# Prints how ZooKeeper's servers connect to each other; see run-zookeeper.sh.
+transport() {
+	cat "$keys/transport" 2>/dev/null || echo plain
+}
+
+# certificate_settings PEM: all servers share one certificate, which names none of them.
+certificate_settings() {
+	printf 'ssl.quorum.%s\n' {key,trust}Store.location="$1" hostnameVerification=false
+}
+
+has_systemd() {
+	[ -d /run/systemd/system ]
 }
 
 say() {
@@ -75,6 +104,12 @@ ledger() {
 	/usr/local/bin/bk-ledger "$1" "${ledger_options[@]}" "${@:2}"
 }
 
+# direct_ledger COMMAND ARGUMENT...: uses this machine's ZooKeeper, as its superuser.
+direct_ledger() {
+	ledger "$1" --cluster "zk://127.0.0.1:$client_port/ledgers" --auth-file "$keys/super.auth" \
+	    "${@:2}"
+}
+
 # setting NAME FORMAT: prints the value (%v) of a setting, or its source (%w). An invalid
 # value of another setting is reported, but must not keep ZooKeeper from starting.
 setting() {
@@ -90,7 +125,7 @@ parse_machines() {
 			say "'$machine' is not a host name or an IPv4 address"
 			return 1
 		}
-		[[ $machine = *:* ]] || machine+=:2181
+		[[ $machine = *:* ]] || machine+=:$list_port
 		machines+=("$machine")
 	done
 	mapfile -t machines < <(printf '%s\n' "${machines[@]}" | sort)
@@ -105,12 +140,29 @@ parse_machines() {
 read_machines() {
 	local hosts
 	cluster=$(setting cluster %v) || exit 78
-	[[ $cluster =~ ^zk://([^/]+)/ ]] ||
+	[[ $cluster =~ ^zk://([^/]+)/ ]] || { has_gate && [[ $cluster =~ ^bk://([^/]+) ]]; } ||
 	    die 78 "the cluster is $cluster ($(setting cluster %w)), which lists no machines;" \
 		"run 'bk-server keys MACHINE...' on the first machine, and copy its keys" \
 		'to the others'
 	IFS=',;' read -ra hosts <<<"${BASH_REMATCH[1]}"
+	list_port=2181
+	! uses_gates || list_port=3180
 	parse_machines "${hosts[@]}" || exit 78
+}
+
+# Prints $machines as the setting "cluster" lists them.
+host_list() {
+	local IFS=,
+	echo "${machines[*]%:"$list_port"}"
+}
+
+# Prints the setting "cluster" for $machines.
+cluster_uri() {
+	if uses_gates; then
+		echo "bk://$(host_list)"
+	else
+		echo "zk://$(host_list)/${cluster#zk://*/}"
+	fi
 }
 
 # ids_matching PATTERN...: prints the ids of the machines whose host matches a pattern.
@@ -124,8 +176,8 @@ ids_matching() {
 	done | uniq
 }
 
-# Sets $own_id, $own_host and $own_port. The list may name this machine by its host name,
-# with or without the domain, or by one of its addresses.
+# Sets $own_id, $own_host, $own_port and ZooKeeper's $client_port. The list may name this
+# machine by its host name, with or without the domain, or by one of its addresses.
 find_own_entry() {
 	local name=${HOSTNAME,,} addresses
 	read -ra addresses < <(hostname -I 2>/dev/null) || :
@@ -137,6 +189,8 @@ find_own_entry() {
 		'run only bk-bookied here'
 	own_host=${machines[own_id - 1]%:*}
 	own_port=${machines[own_id - 1]#*:}
+	client_port=$own_port
+	((list_port == 2181)) || client_port=2181
 }
 
 has_store() {
@@ -148,8 +202,19 @@ require_daemons() {
 	    die 69 'a server needs bk-bookied and hub-relay; install bk-bookie and bk-hub'
 }
 
+require_gate_program() {
+	[ -x /usr/local/sbin/bk-gate ] || command -v bk-gate >/dev/null ||
+	    die 69 'a server needs bk-gate; install bk-bookie'
+}
+
+require_openssl() {
+	command -v openssl >/dev/null ||
+	    die 69 "openssl is missing; install it with 'apt-get install openssl'"
+}
+
 require_packages() {
 	require_daemons
+	! has_gate || require_gate_program
 	[ -e /usr/share/java/zookeeper.jar ] || grep -qsw -e -cp /etc/bk/zookeeper.env ||
 	    die 69 "ZooKeeper is missing; install it with 'apt-get install zookeeper'"
 }
@@ -173,9 +238,10 @@ quorum_password() {
 
 # Prints what the data directory belongs to. Its file "membership" keeps this text.
 membership() {
-	local protection=without
+	local protection=without members=("${machines[@]}")
+	! uses_gates || members=("${machines[@]/%:*/:2181}")
 	! has_quorum_password || protection=with
-	echo "server $own_id of ${machines[*]} $protection a quorum password"
+	echo "server $own_id of ${members[*]} $protection a quorum password"
 }
 
 require_same_membership() {
@@ -218,28 +284,44 @@ probe() {
 	done 2>&1 8<&- 9<&-
 }
 
-# serves HOST:PORT: this ZooKeeper belongs to a quorum.
-serves() {
+# responds_as_member HOST:PORT: the ZooKeeper with this client port belongs to a quorum.
+responds_as_member() {
 	grep -qE '^Mode: (leader|follower)' <(probe "$1" 5 'echo srvr >&3 && cat <&3')
 }
 
-# is_stopped HOST:PORT: no address of the host accepts a connection. A server without a
-# majority does not say whether it has data, so callers need it not to run at all.
+# serves MACHINE: this machine's ZooKeeper belongs to a quorum.
+serves() {
+	if uses_gates; then
+		grep -qE $'^'"$1"$'\t(leader|follower)$' \
+		    <(ledger cluster servers --cluster "bk://$1" 2>/dev/null 8<&- 9<&-)
+	else
+		responds_as_member "$1"
+	fi
+}
+
+# is_stopped MACHINE: no address of the host accepts a connection to ZooKeeper. A server
+# without a majority does not say whether it has data, so callers need it not to run at all.
+# A gate can be down while its ZooKeeper runs, so only the election port is evidence.
 is_stopped() {
-	local results
-	results=$(probe "$1" 10 'echo connected')
+	local results address=$1
+	! uses_gates || address=${1%:*}:$election_port
+	results=$(probe "$address" 10 'echo connected')
 	! grep -qx connected <<<"$results" || return 1
 	[[ $results = *'Connection refused'* ]] ||
-	    die 69 "cannot reach $1 to see whether ZooKeeper runs there; check that the machine" \
+	    die 69 "cannot reach $address to see whether ZooKeeper runs there; check that the machine" \
 		'runs, that its name resolves, and that no firewall blocks the port'
+}
+
+# is_listening PORT: the state 0A means that a socket listens.
+is_listening() {
+	grep -qsE "^ *[0-9]+: [0-9A-F]+:$(printf %04X $((10#$1))) [0-9A-F:]+ 0A " \
+	    /proc/net/tcp /proc/net/tcp6
 }
 
 require_free_ports() {
 	local port
-	for port in "$own_port" $quorum_port $election_port; do
-		# The state 0A means that the socket listens.
-		! grep -qsE "^ *[0-9]+: [0-9A-F]+:$(printf %04X $((10#$port))) [0-9A-F:]+ 0A " \
-		    /proc/net/tcp /proc/net/tcp6 ||
+	for port in "$client_port" $quorum_port $election_port; do
+		! is_listening "$port" ||
 		    die 78 "another ZooKeeper or program listens on port $port; if nothing" \
 			"needs it, stop it with 'systemctl disable --now zookeeper'"
 	done
@@ -247,11 +329,12 @@ require_free_ports() {
 
 # Exits unless this machine can run its ZooKeeper server.
 check_machine() {
+	[[ -e $keys || ! -e /etc/bk/client-keys ]] ||
+	    die 78 "this machine has only a client's keys; move /etc/bk/client-keys aside, and" \
+		"import 'bk-server export server'"
 	read_machines
 	find_own_entry
 	require_packages
-	[[ -e $keys || ! -e /etc/bk/client-keys ]] ||
-	    die 78 "this machine has only a client's keys; import 'bk-server export server'"
 	require_same_membership
 	is_running || require_free_ports
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
-# prepare-server.sh: checks that this machine can be a server, and gives its bookies and its
-# hub their addresses. Run this script as root. With the operand "bookie", it only gives a
-# single server's further bookies their ports.
+# prepare-server.sh: checks that this machine can be a server, gives its daemons their
+# addresses, and starts its gate. Run this script as root. With the operand "bookie", it only
+# gives a single server's further bookies their ports.
 
 # shellcheck source=bk-ledger/etc/machines.sh
 . /usr/local/share/bk/bk-ledger/machines.sh
@@ -33,6 +33,7 @@ write_settings() {
 	flock 9
 	keep_id id
 	add_setting advertise "$own_host"
+	! uses_gates || [ "$own_port" = "$list_port" ] || add_setting bk-gate.listen "$own_port"
 	for dir in /var/lib/bk-bookied-*/; do
 		name=${dir#/var/lib/bk-bookied-}
 		[ ! -d "$dir" ] || prepare_further_bookie "${name%/}"
@@ -40,10 +41,14 @@ write_settings() {
 	sync "${own_settings%/*}"
 }
 
+start_gate() {
+	! has_systemd || systemctl --no-block start bk-gate.service
+}
+
 umask 022
 if is_single_server; then
 	prepare_single_server
-	[[ -n ${1-} ]] || ! has_systemd || systemctl --no-block start bk-gate.service
+	[[ -n ${1-} ]] || start_gate
 	exit
 fi
 [ -z "${1-}" ] || exit 0
@@ -53,11 +58,15 @@ fi
 read_machines
 find_own_entry
 has_store || write_settings
+if [ -e "$gate_file" ] || { has_gate && ! has_store; }; then
+	start_gate
+fi
 check_machine
 
 # A bookie gets its cookie only from a cluster that exists, so the move is over.
-if [ -e /etc/bk/client-keys/moving ] && ! has_store && [ -n "$(cookie_field bookieHost)" ]; then
-	rm -f /etc/bk/client-keys/moving
+if compgen -G '/etc/bk/*-keys/moving' >/dev/null && ! has_store &&
+    [ -n "$(cookie_field bookieHost)" ]; then
+	rm -f /etc/bk/*-keys/moving
 fi
 
 # The mark travels with the keys, and makes "bk-server create" refuse on a replacement.

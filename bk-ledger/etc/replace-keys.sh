@@ -3,20 +3,9 @@
 # by a rename, so that running programs always find it. Local changes are kept.
 # shellcheck disable=SC2154 # variables of machines.sh and server-keys.sh
 
-# The server on which "bk-server rekey" was run keeps the new files here until --finish.
-pending=/etc/bk/rekey
-
-# Each line is the SHA-256 hash of a ZooKeeper password that was replaced on this machine.
-replaced=/etc/bk/replaced
-
 lock_keys() {
 	exec 8</etc/bk
 	flock 8
-}
-
-discard_pending() {
-	[ ! -e $pending ] || mv $pending "$new/discarded"
-	sync /etc/bk
 }
 
 # public_keys DIR NAME: prints the public key of this identity from each key file and each
@@ -51,44 +40,21 @@ replace_peers() {
 reload_daemons() {
 	local status process caught
 	systemctl --no-block reload 'bk-bookied*.service' 'hub-relay*.service' \
-	    'bk-replicate*.service' &>/dev/null || :
+	    'bk-replicate*.service' 'bk-gate*.service' &>/dev/null || :
 	while read -r status; do
 		process=${status%/*}
 		caught=$(sed -n 's/^SigCgt:.*\(.\)$/\1/p' "$status" 2>/dev/null) || :
 		[[ $process/root/etc/bk -ef /etc/bk && $caught = [13579bdf] ]] || continue
 		kill -HUP "${process#/proc/}" 2>/dev/null || :
-	done < <(grep -lsxE 'Name:.(bk-bookied|hub-relay)' /proc/[0-9]*/status)
-}
-
-# fingerprints DIR: prints the hashes of the clients' ZooKeeper passwords in DIR.
-fingerprints() {
-	local file
-	for file in "$1"/{client,server}-keys/{reader,writer}.auth; do
-		[ ! -s "$file" ] || printf %s "$(<"$file")" | sha256sum | cut -d ' ' -f 1
-	done | sort -u
-}
-
-# remember_replaced DIR: records the installed passwords, unless DIR has them too.
-remember_replaced() {
-	local hashes
-	hashes=$({ [ ! -e $replaced ] || cat $replaced; } && fingerprints /etc/bk)
-	hashes=$(comm -23 <(sort -u <<<"$hashes") <(fingerprints "$1"))
-	[[ -z $hashes && ! -e $replaced ]] || put_file $replaced "$hashes"
-}
-
-# was_replaced DIR: this machine has replaced one of the passwords in DIR.
-was_replaced() {
-	grep -qsxFf <(fingerprints "$1") $replaced
+	done < <(grep -lsxE 'Name:.(bk-bookied|bk-gate|hub-relay)' /proc/[0-9]*/status)
 }
 
 # replace_keys DIR [server]: installs the secrets in DIR, except those that were deleted
 # here. The operand "server" says that the servers' key changes too.
 replace_keys() {
 	local file own
-	remember_replaced "$1"
-	replace_peers "$1" reader writer admin "${@:2}"
-	for file in "$1"/{client,server}-keys/{reader,writer,admin,server}.key \
-	    "$1"/{client,server}-keys/{quorum,super,reader,writer}.auth; do
+	replace_peers "$1" reader writer admin users writers "${@:2}"
+	for file in "$1"/*-keys/*.{key,auth,pem}; do
 		own=/etc/bk${file#"$1"}
 		[[ -e $file && (-e $own || $own = "$keys/super.auth") ]] || continue
 		put_file "$own" "$(<"$file")" "$file"
@@ -96,23 +62,27 @@ replace_keys() {
 	reload_daemons
 }
 
-# set_cluster URI: changes the setting in each folder of keys that has it.
+# set_cluster URI: changes the list of machines in each folder of keys that has it.
 set_cluster() {
-	local file text
+	local file text hosts=${1#*://}
 	for file in /etc/bk/{client,server}-keys/config; do
 		[ -e "$file" ] || continue
-		text=$(uri=$1 awk '/^cluster[ \t=]/ { $0 = "cluster \"" ENVIRON["uri"] "\"" } 1' \
-		    "$file")
+		text=$(uri=$1 hosts=${hosts%%/*} awk '
+		    /^cluster[ \t=]/ { $0 = "cluster \"" ENVIRON["uri"] "\"" }
+		    /^bk-gate\.servers[ \t=]/ { $0 = "bk-gate.servers \"" ENVIRON["hosts"] "\"" }
+		    1' "$file")
 		put_file "$file" "$text"
 	done
 }
 
 require_same_kind() {
-	if [[ -e $keys && ! -e $new/server-keys ]]; then
-		die 73 "this machine is a server, so it needs 'bk-server export server'"
-	elif [[ ! -e $keys && -e $new/server-keys ]]; then
-		die 73 "this machine is a client, so it needs 'bk-server export client'"
-	fi
+	[ -e "$keys" ] ||
+	    die 73 "this machine is a client, so it needs the output of 'bk-server admit'"
+	[ -e "$new/server-keys" ] ||
+	    die 73 "this machine is a server, so it needs 'bk-server export server'"
+	[[ ! -e $gate_file && $(transport) = "$(keys=$new/server-keys transport)" ]] ||
+	    die 73 'these keys are for another kind of cluster; nothing was changed; see' \
+		'"Converting a cluster to gates" in bk-operate(7)'
 }
 
 # require_same_quorum URI [--force]: on a server with data, refuses another list of machines,
@@ -137,24 +107,16 @@ import_replacement() {
 		return
 	fi
 	lock_keys
-	[ ! -e /etc/bk/client-keys/admitted ] ||
-	    die 73 'this machine is admitted to a single server; move /etc/bk/client-keys aside'
 	require_same_kind
-	[ -n "${1-}" ] || ! was_replaced "$new" ||
-	    die 73 'this machine has already replaced these secrets; nothing was changed; export' \
-		"the keys from the server on which 'bk-server rekey' was run last"
 	uri=$(cluster_in "$new")
 	ours=$(public_keys /etc/bk server | sed -n 1p)
 	[[ -n ${1-} || (-n $ours && $ours = "$(public_keys "$new" server | sed -n 1p)") ]] ||
 	    die 73 'these keys belong to another cluster, or all secrets were replaced; nothing' \
-		"was changed; after 'rekey --all', add --force"
+		"was changed; after 'rekey', add --force"
 	[ -n "$uri" ] || die 65 "the exported settings lack the line 'cluster'"
 	require_same_quorum "$uri" "$@"
-	! cmp -s $pending/previous.auth "$new/server-keys/writer.auth" ||
-	    die 73 'these are the secrets that are being replaced; nothing was changed'
-	cmp -s {$pending,"$new"}/server-keys/writer.auth || discard_pending
 	set_cluster "$uri"
-	[ -e "$new/client-keys/moving" ] || rm -f /etc/bk/client-keys/moving
+	merge_revoked "$new/server-keys"
 	replace_keys "$new" ${1:+server}
 	[ "$(setting cluster %v | sorted_parts)" = "$(sorted_parts <<<"$uri")" ] ||
 	    say "the setting 'cluster' ($(setting cluster %w)) differs from that of the keys, $uri"

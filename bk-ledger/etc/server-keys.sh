@@ -54,32 +54,87 @@ make_password() {
 	sync "$1"
 }
 
-# create_credentials DIR URI
-create_credentials() {
-	ledger cluster credentials "$1" --cluster "$2" >/dev/null
-	make_password "$1/server-keys/quorum.auth" ''
-	make_password "$1/server-keys/super.auth" super:
+# make_certificate FILE: writes a key and its self-signed certificate, which is valid whatever
+# the clock says. Only "openssl ca" can choose the first day.
+make_certificate() (
+	require_openssl
+	umask 077
+	mkdir "$1.work"
+	cd "$1.work" || exit
+	touch index
+	printf '%s\n' '[ca]' default_ca=ca database=index serial=serial policy=names \
+	    '[names]' commonName=supplied '[req]' distinguished_name=names >config
+	{
+		openssl req -config config -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
+		    -subj /CN=bk-zookeeper -keyout key -out request &&
+		    openssl ca -config config -batch -notext -selfsign -md sha256 -rand_serial \
+			-startdate 19700101000000Z -enddate 99991231235959Z -outdir . \
+			-keyfile key -in request -out certificate
+	} 2>errors || die 70 "openssl cannot create a certificate: $(<errors)"
+	install -o bk -m 600 <(cat key certificate) "$1"
+	sync "$1"
+	rm -r "$1.work"
+)
+
+# create_zookeeper_secrets DIR
+create_zookeeper_secrets() {
+	make_password "$1/quorum.auth" ''
+	make_password "$1/super.auth" super:
+	make_password "$1/zookeeper.auth" bk:
+	make_certificate "$1/quorum.pem"
 }
 
-# Prints the machines as the setting "cluster" lists them.
-host_list() {
-	local IFS=,
-	echo "${machines[*]%:2181}"
+# create_program_keys DIR: a program refuses a group-readable key that its user owns, so the
+# groups' keys belong to "bin".
+create_program_keys() {
+	local server users writers
+	server=$(make_key "$1/server.key" bk:root 600)
+	users=$(make_key "$1/users.key" bin:bk-users 640)
+	writers=$(make_key "$1/writers.key" bin:bk-writers 640)
+	printf '%s\n' "* $server" "client/users $users read monitor" \
+	    "client/writers $writers add read publish subscribe monitor" >"$1/peers"
+	chmod 644 "$1/peers"
+}
+
+# Prints the settings of a server of $machines.
+server_settings() {
+	local dir=/etc/bk/server-keys
+	cat <<-END
+		cluster "bk://$(host_list)"
+		# A program uses the last key-file that it may read.
+		key-file $dir/users.key
+		key-file $dir/writers.key
+		key-file $dir/server.key
+		peers-file $dir/peers
+		bk-gate.cluster "zk://127.0.0.1:2181/ledgers"
+		bk-gate.auth-file $dir/super.auth
+		bk-gate.servers "$(host_list)"
+	END
+}
+
+# make_server_keys DIR: creates the folder of keys of a new cluster of $machines.
+make_server_keys() {
+	install -d -m 755 "$1"
+	create_program_keys "$1"
+	create_zookeeper_secrets "$1"
+	server_settings >"$1/config"
+	echo tls >"$1/transport"
+	chmod 644 "$1"/{config,transport}
 }
 
 make_keys() {
-	local uri
-	uri=zk://$(host_list)/ledgers
 	[ ! -e /etc/bk/client-keys ] || refuse_keys "this machine has another cluster's keys"
 	! may_vote || die 73 'this server was created without keys; see "Securing a new cluster"' \
 	    'in bk-operate(7)'
-	require_no_other_cluster "$uri"
+	require_no_other_cluster "bk://$(host_list)"
+	require_gate_program
 	make_scratch
-	create_credentials "$new" "$uri"
+	make_server_keys "$new/server-keys"
+	inherit_single_keys "$new/server-keys"
 	# Programs that find this file advise "bk-server move" instead of "cluster init".
-	! has_store || install -m 644 /dev/null "$new/client-keys/moving"
+	! has_store || install -m 644 /dev/null "$new/server-keys/moving"
 	chmod 755 "$new"
-	sync "$new"/*-keys "$new"
+	sync "$new/server-keys"/* "$new/server-keys" "$new"
 	mv -T "$new" "$waiting_keys"
 	sync /etc/bk
 }
@@ -98,7 +153,7 @@ zookeeper_keys() {
 		refuse_keys "$keys belongs to another cluster, $(setting cluster %v)"
 	fi
 	[ ! -e "$waiting_keys" ] || has_store || install_keys "$waiting_keys"
-	! has_store || say "this machine runs bk-cluster; to keep its data, follow" \
+	! has_store || say "this machine has its own cluster; to keep its data, follow" \
 	    '"Growing to three servers" in bk-operate(7), which uses "move" instead of "init"'
 }
 
@@ -108,23 +163,24 @@ do_keys() {
 	if (($# == 1)) && { is_single_server || { [ ! -e "$keys" ] && ! may_vote; }; }; then
 		single_keys "$1"
 	elif is_single_server; then
-		die 73 'this is a single server, which cannot grow in place; back it up, and restore' \
-		    'the backup into a new cluster'
+		grow_keys "$@"
 	else
 		zookeeper_keys "$@"
 	fi
 }
 
-# Every server gets the clients' keys too, so that they survive the loss of a machine.
+# Prints the revocations in the gate's copy of the admitted list, as the file "revoked" has them.
+list_revocations() {
+	local copy=/var/lib/bk-gate/admitted
+	! grep -qs '^revoked ' $copy || sed -n '1p; /^revoked /p' $copy
+}
+
+# The servers of a cluster without gates also need the clients' keys.
 export_keys() {
-	local folders=(client-keys)
-	[ "$1" = client ] || folders+=(server-keys)
-	if is_single_server; then
-		[ "$1" = server ] ||
-		    die 64 "give each machine its own key: bk-server admit NAME | ssh NAME bk-server import"
-		folders=(server-keys)
-	fi
+	local folders=(server-keys)
 	[ -e "$keys" ] || die 66 "this machine has no $keys; see 'bk-server keys'"
+	[ ! -e "${keys%/*}/client-keys" ] || folders+=(client-keys)
+	add_revocations "$(list_revocations)"
 	# The checksum of gzip reveals an interrupted transfer.
 	tar -C "${keys%/*}" -cz "${folders[@]}"
 }
@@ -132,7 +188,7 @@ export_keys() {
 # Unpacks the output of "bk-server export" or "bk-server admit" in $new.
 receive_keys() {
 	make_scratch
-	if ! tar -C "$new" -xz || [[ ! -s $new/client-keys/config && ! -s $new/server-keys/gate ]]; then
+	if ! tar -C "$new" -xz || [[ ! -s $new/client-keys/config && ! -s $new/server-keys/config ]]; then
 		die 65 "the input is not the complete output of 'bk-server export' or 'admit';" \
 		    'nothing was changed'
 	fi
@@ -140,7 +196,19 @@ receive_keys() {
 
 # cluster_in DIR: prints the URI in these folders of keys.
 cluster_in() {
-	sed -n 's/^cluster "\(.*\)"$/\1/p' "$1/client-keys/config"
+	sed -n 's/^cluster "\(.*\)"$/\1/p' "$1"/*-keys/config | tail -n 1
+}
+
+# add_revocations LINES
+add_revocations() {
+	[ -n "$1" ] || return 0
+	put_file "$keys/revoked" "$({ cat "$keys/revoked" 2>/dev/null || :; echo "$1"; } |
+	    awk '!seen[$0]++')" "$keys/peers"
+}
+
+# merge_revoked DIR: adds the revocations in this folder of server keys to the installed ones.
+merge_revoked() {
+	[ ! -e "$1/revoked" ] || add_revocations "$(<"$1/revoked")"
 }
 
 refuse_own_store() {
@@ -155,10 +223,14 @@ import_keys() {
 	    die 69 'the user bk is missing; install the bookie first'
 	for folder in "$new"/*-keys; do
 		[ ! -e "/etc/bk/${folder##*/}" ] ||
-		    diff -r -x started -x moving "$folder" "/etc/bk/${folder##*/}" >/dev/null ||
+		    diff -r -x started -x moving -x 'revoked*' "$folder" "/etc/bk/${folder##*/}" \
+			>/dev/null ||
 		    refuse_keys "/etc/bk/${folder##*/} differs from the new keys"
 		sync "$folder"/* "$folder"
 	done
+	[[ ! -e $new/server-keys || ! -e /etc/bk/client-keys/admitted ]] ||
+	    refuse_keys 'this machine is an admitted client'
 	require_no_other_cluster "$(cluster_in "$new")"
+	[ ! -e "$keys" ] || merge_revoked "$new/server-keys"
 	install_keys "$new"
 }

@@ -97,10 +97,6 @@ prepare_single_server() {
 	exec 9<&-
 }
 
-has_systemd() {
-	[ -d /run/systemd/system ]
-}
-
 # The daemons of a running bk-cluster open their ports only at a start.
 restart_daemons() {
 	! has_systemd || systemctl try-restart 'bk-bookied*.service' 'hub-relay*.service'
@@ -138,8 +134,7 @@ make_single_keys() {
 
 require_single_packages() {
 	require_daemons
-	[ -x /usr/local/sbin/bk-gate ] || command -v bk-gate >/dev/null ||
-	    die 69 'a single server needs bk-gate; install bk-bookie'
+	require_gate_program
 }
 
 # single_keys HOST[:PORT]: the name may also be an alias of this machine in the DNS.
@@ -167,9 +162,7 @@ import_single_server() {
 	if [ -e "$keys" ]; then
 		diff -r -x addresses -x 'revoked*' "$saved" "$keys" >/dev/null ||
 		    refuse_keys "$keys differs from the new keys"
-		[ ! -e "$saved/revoked" ] || put_file "$keys/revoked" \
-		    "$({ cat "$keys/revoked" 2>/dev/null || :; cat "$saved/revoked"; } |
-			awk '!seen[$0]++')" "$saved/revoked"
+		merge_revoked "$saved"
 	else
 		gate_file=$saved/gate read_gate
 		write_addresses "$saved"

@@ -18,6 +18,9 @@ watch_options=(-Dorg.slf4j.simpleLogger.{showDateTime=true,dateTimeFormat="$log_
 fatal_message='(Severe unrecoverable error, exiting|Got IO exception during shutdown)'
 write_frame='at org\.apache\.zookeeper\.server\.persistence\.FileTxnLog\.(append|commit|rollLog)\('
 
+# ZooKeeper logs this error whenever the gate, as superuser, creates an ephemeral node.
+harmless_message='Missing AuthenticationProvider for super'
+
 # Two threads write the transaction log, the second only since ZooKeeper 3.9. Each logs the
 # same message after a failed write and after the loss of its leader, so only the stack
 # trace can decide. Messages of other threads can come before that trace, which is therefore
@@ -71,7 +74,7 @@ watch_output() {
 			say 'ZooKeeper was ended, because it cannot write safely after this error'
 			return
 		fi
-		printf '%s\n' "$line" >&2
+		[[ $line = *" - $harmless_message" ]] || printf '%s\n' "$line" >&2
 	done
 	printf %s "$line" >&2
 }

@@ -171,11 +171,11 @@ commands_without() {
 }
 
 @test "t/run omits the tests that need a missing client or server, unless ZOOKEEPER=yes" {
-	local needs_server='^zk |/(meta_zk|zk_dial)\.c'
+	local needs_server='^zk |/(gate_link|meta_zk|zk_dial)\.c'
 	local list=("$top/t/run" -l t/unit/meta t/system/hub-pub/pub.bats)
 	unset ZOOKEEPER
 	"${list[@]}" >all 2>&1
-	[ "$(grep -cE "$needs_server|zk_log|zk_verify" all)" -eq 5 ]
+	[ "$(grep -cE "$needs_server|zk_log|zk_verify" all)" -eq 6 ]
 	commands_without java
 	run --separate-stderr -0 env PATH="$dir/bin" "${list[@]}"
 	[[ $stderr = 'omitting the tests that need ZooKeeper: its server needs java '* ]]

@@ -46,11 +46,6 @@ survives_full_disks() {
 	[ "$(ssh one "bk-server wait; bk-read $log")" = confirmed ]
 }
 
-# java_options HOST OPTIONS
-java_options() {
-	ssh "$1" "sed -i 's|\$| $2|' /etc/bk/zookeeper.env"
-}
-
 # ZooKeeper logs the name of an unknown authentication scheme.
 send_scheme() {
 	python3 - "$1" <<-'END' >request
@@ -79,21 +74,15 @@ send_scheme() {
 
 # bats test_tags=release
 @test "three servers resume after full disks, with each ZooKeeper and output stream" {
-	local host artifact jars
+	local host options
 	boot "${servers[@]}"
 	for host in "${servers[@]}"; do
 		small_disk "$host"
 	done
 	follow 'Creating three servers'
 	survives_full_disks "${servers[@]}"
-	for artifact in zookeeper zookeeper-jute; do
-		mvn -q dependency:copy -Dartifact=org.apache.zookeeper:$artifact:3.9.5 \
-		    -DoutputDirectory=machines/shared
-	done
-	jars=$(printf %s: /mnt/zookeeper{,-jute}-3.9.5.jar \
-	    /usr/share/java/{commons-io,metrics-core,snappy-java,slf4j-{api,simple}}.jar \
-	    /usr/share/java/netty-{buffer,common,handler,transport}.jar)
-	for options in "-cp $jars" -Dorg.slf4j.simpleLogger.logFile=System.out; do
+	fetch_new_zookeeper
+	for options in "-cp $new_zookeeper" -Dorg.slf4j.simpleLogger.logFile=System.out; do
 		for host in "${servers[@]}"; do
 			java_options "$host" "$options"
 			ssh "$host" systemctl restart bk-zookeeper

@@ -18,7 +18,7 @@ load ../../lib/shell/server-work
 	ssh two 'echo 127.0.0.3 three >>/etc/hosts; bk-server import' <old.tgz
 	ssh one bk-server create
 	ssh one systemctl start bk-zookeeper
-	wait_until 120 ssh two ': <>/dev/tcp/one/2181'
+	wait_until 120 ssh two ': <>/dev/tcp/one/3888'
 	etc_files one >before
 	ssh one bk-server machines three two one
 	refuses 64 twice one bk-server machines one two two
@@ -71,7 +71,7 @@ load ../../lib/shell/server-work
 @test "machines names the remedy on a client, and for a list that is too long" {
 	boot one web1
 	ssh one bk-server keys one two three four
-	ssh one bk-server export client | ssh web1 bk-server import
+	ssh web1 mkdir /etc/bk/client-keys
 	refuses 78 'not a server' web1 bk-server machines one two three five
 	refuses 78 'export data' one bk-server machines one two four
 }
@@ -88,7 +88,6 @@ start_cluster() {
 @test "a server that keeps running is replaced by one of another name" {
 	start_cluster four
 	follow 'Replacing a server by one of another name' 6
-	# The client still has the old list.
 	await_progress
 	run ! serves three
 	machines kill three
@@ -98,16 +97,18 @@ start_cluster() {
 	await_progress
 	machines boot one
 	finish_work
-	from=web1 await_health
+	ssh web1 'grep -qw four /etc/bk/client-keys/learnt-servers/*'
 }
 
 # bats test_tags=release
 @test "three servers grow to five, whose ZooKeeper survives two failures" {
 	start_cluster four five
 	follow_with_interruptions 'Growing to five servers'
-	ssh web1 grep -q five /etc/bk/client-keys/config
+	await_progress
 	ssh one systemctl stop bk-zookeeper
 	ssh two systemctl stop bk-zookeeper
+	# The client's own setting names no gate that works.
+	ssh three systemctl stop bk-gate
 	await_progress
 	follow 'Growing to five servers'
 	finish_work

@@ -46,9 +46,8 @@ follows_tour() {
 	await_health
 	follow 'Admitting a client machine'
 	follow 'Admitting a client machine'
-	ssh web1 '[ ! -e /etc/bk/server-keys ]; usermod -aG bk-users alice'
-	machines user web1 bk-read -n 1 counts
-	run -77 machines user web1 bk-add -m line counts
+	ssh web1 '[ ! -e /etc/bk/server-keys ]'
+	run -77 ssh web1 bk-add -m line counts
 	start_work web1
 
 	power_off_and_reboot_each
@@ -78,23 +77,24 @@ follows_tour() {
 	    systemctl enable --now bk-bookied@b2; seq 1000 | bk-add double'
 	start_work one
 	procedure 'Growing to three servers' | sed -E '/^systemctl (en|dis)able/s/$/ bk-bookied@b2/' >grow
-	run_as_root < <(head -n 9 grow)
+	run_as_root < <(head -n 8 grow)
 	# The old cluster works until the move.
 	await_progress
 	run -75 ssh one bk-server move
 	run -78 ssh one bk-server init
 	run_as_root < <(head -n 10 grow)
 	# An interrupted move has left a copy, and the old cluster has been used since.
-	new='-C /dev/null --cluster zk://one,two,three/ledgers'
-	new+=' --auth-file /etc/bk/new-keys/server-keys/writer.auth'
+	new='-C /dev/null --cluster zk://127.0.0.1/ledgers'
+	new+=' --auth-file /etc/bk/new-keys/server-keys/zookeeper.auth'
+	wait_until 300 serves one
 	ssh one "bk-ledger cluster init $new; bk-ledger dump | bk-ledger load $new
 	    bk-ledger set --keep-time 9d single"
 	run -73 ssh one bk-server move
 	ssh one "$(sed -n 's/.*stale copy with: //p' <<<"$output") -y"
 	# The move is killed once the cluster exists in ZooKeeper.
 	ssh one 'setsid bk-server move & move=$!
-	    until bk-ledger cluster -C /dev/null --cluster zk://one,two,three/ledgers \
-		--auth-file "$(find /etc/bk -name writer.auth | head -n 1)"; do :; done 2>/dev/null
+	    until bk-ledger cluster -C /dev/null --cluster zk://127.0.0.1/ledgers \
+		--auth-file "$(find /etc/bk -name zookeeper.auth | head -n 1)"; do :; done 2>/dev/null
 	    kill -KILL -- -$move || :'
 	run_as_root <grow
 	[ "$(ssh two "bk-ledger bookies -o '%i\n'" | xargs)" = 'b2 local three:3181 two:3181' ]
@@ -114,6 +114,57 @@ follows_tour() {
 	ssh one 'for log in single double; do bk-read $log | cmp - <(seq 1000); done'
 }
 
+# cron_ships N: a user's shipper, which exits at the end of its file, stores a further line.
+cron_ships() {
+	machines user web2 "echo $1 >>cron.log; bk-ship cron.%h cron.log"
+	ssh web2 bk-read cron.web2 | cmp - <(seq "$1")
+}
+
+@test "a single server grows to three, and its machines survive its loss untouched" {
+	boot "${servers[@]}" web1 web2 old
+	ssh one 'bk-server keys one; systemctl enable --now bk-server; bk-server wait
+	    seq 1000 | bk-add single'
+	follow 'Admitting a client machine'
+	ssh one bk-server admit web2 | ssh web2 bk-server import
+	ssh web2 usermod -aG bk-writers alice
+	cron_ships 1
+	start_work web1
+	ssh web2 'mkfifo /run/lines; systemd-run --unit piped sh -c "exec bk-add piped.web2 <>/run/lines"
+	    echo 1 >/run/lines'
+	{ etc_files web1; etc_files web2; } >before
+
+	# The single server works until the move, and still admits and revokes machines.
+	follow 'Growing to three servers' 8
+	ssh one bk-server admit old | ssh old bk-server import
+	ssh one bk-server revoke old
+	machines reboot one
+	await_progress
+	run -75 ssh one bk-server move
+	follow 'Growing to three servers'
+	[ "$(ssh two "bk-ledger list -o '%W\n'" | sort -u)" = 3 ]
+	run -77 ssh old bk-add -m line app.old
+	await_progress
+	follow 'Growing to three servers'
+	await_progress
+	[ "$(ssh two "bk-ledger list -o '%W\n'" | sort -u)" = 3 ]
+
+	# Only the sandboxed units have connected from web1, and only alice does from web2.
+	machines user web2 bk-read cron.web2
+	machines kill one
+	machines reboot web1
+	from=two
+	cron_ships 2
+	await_progress
+	ssh web2 'systemctl is-active piped; echo 2 >/run/lines'
+	wait_until 300 ssh two 'bk-read piped.web2 | cmp - <(seq 2)'
+	ssh two bk-read single | cmp - <(seq 1000)
+	{ etc_files web1; etc_files web2; } | diff before -
+	run -75 ssh three bk-server revoke web2
+	run -77 ssh web2 bk-add -m line late.web2
+	machines boot one
+	finish_work
+}
+
 @test "the example of bk-server(8) gives a rebooted machine the entries that it missed" {
 	boot "${servers[@]}"
 	follow 'Creating three servers'
@@ -127,42 +178,39 @@ follows_tour() {
 	ssh one bk-read --bookie three:3181 missed | cmp - <(seq 1000)
 }
 
-# on_each COMMANDS
-on_each() {
-	local host
-	for host in "${servers[@]}"; do
-		ssh "$host" "$1"
-	done
-}
-
 empty_zookeeper() {
-	on_each "$(procedure 'RESTORING METADATA')"
+	stop_units
 	on_each "$(procedure 'Emptying the ZooKeeper of bk-server')"
 	on_each 'systemctl start bk-zookeeper'
 	wait_until 300 serves one
 }
 
-# After a restore, all units start, and bk-users can read but not write.
+# After a restore, the work continues, bk-users can only read, and web2 stays revoked.
 check_restored() {
-	on_each "$(display bk-operate.7 'After either procedure' 3)"
-	wait_until 300 ssh two hub-sub -s me --lag jobs
+	await_progress
 	[ "$(ssh two hub-sub -s me --peek jobs)" = job ]
 	machines user three bk-read numbers | cmp - <(seq 1000)
 	run -77 machines user three bk-add -m line numbers
+	run -77 ssh web2 bk-add -m line app.web2
+	[ "$(ssh three bk-server admit | cut -f 1)" = web1 ]
 }
 
 @test "three servers are restored from a dump, and then from a backup" {
-	boot "${servers[@]}"
+	boot "${servers[@]}" web1 web2
 	follow 'Creating three servers'
+	follow 'Admitting a client machine'
+	ssh two bk-server admit web2 | ssh web2 bk-server import
+	start_work web1
 	ssh three usermod -aG bk-users alice
-	wait_until 300 ssh one hub-sub -s me -c 0 jobs
-	ssh one 'seq 1000 | bk-add numbers; hub-pub -m job jobs
+	ssh one 'hub-sub -s me -c 0 jobs; seq 1000 | bk-add numbers; hub-pub -m job jobs
 	    bk-ledger backup /srv/backup; bk-ledger dump >/srv/ledgers.dump'
+	ssh two bk-server revoke web2
+	await_progress
 
 	empty_zookeeper
-	ssh one "cd /srv; $(procedure 'From a dump')"
-	on_each "$(procedure 'After either procedure')"
-	ssh one bk-server init
+	run -0 ssh one "cd /srv; $(procedure 'From a dump')"
+	[[ $output = *'admits web1'* ]]
+	finish_restore
 	check_restored
 
 	empty_zookeeper
@@ -170,6 +218,8 @@ check_restored() {
 	on_each 'mv /var/lib/bk-bookied/* "$(mktemp -d)"; systemctl start bk-bookied'
 	ssh one bk-server init
 	ssh one "$(procedure 'Restoring a backup')"
+	forget_jobs
+	start_units
 	check_restored
-	await_health
+	finish_work
 }

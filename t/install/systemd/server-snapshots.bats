@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Follows "Restoring machines from snapshots" of bk-operate(7) under systemd.
-# limit: 900 s
+# Restores snapshots and copies of ZooKeeper's files under systemd, as bk-operate(7) says.
+# limit: 1500 s
 # bats file_tags=root,slow,release
 # suite: ops
 
@@ -8,22 +8,28 @@
 load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/servers
+load ../../lib/shell/server-work
 
-# on_all COMMANDS
-on_all() {
+# Takes a snapshot of each server.
+take_snapshots() {
+	stop_units
+	on_each 'cd /; tar -cf /srv/snapshot.tar etc/bk var/lib/bk-*'
+	start_units
+	await_health
+}
+
+# revert HOST [DIRECTORY]: restores the whole snapshot, or one of its directories.
+revert() {
+	ssh "$1" "cd /; rm -r ${2:-etc/bk var/lib/bk-*}; tar -xf /srv/snapshot.tar ${2-}"
+}
+
+# is_refused_everywhere HOST: each gate refuses this machine's key.
+is_refused_everywhere() {
 	local host
 	for host in "${servers[@]}"; do
-		ssh "$host" "$1"
+		run ssh "$1" bk-ledger list --cluster "bk://$host"
+		((status == 77)) || return
 	done
-}
-
-stop_units() {
-	on_all "$(procedure 'RESTORING METADATA')"
-}
-
-start_units() {
-	on_all "$(display bk-operate.7 'After either procedure' 3)"
-	await_health
 }
 
 # The procedure runs on a server with an older snapshot, which is the harder case: the bookie
@@ -33,17 +39,12 @@ start_units() {
 	boot "${servers[@]}"
 	follow 'Creating three servers'
 	ssh one 'seq 100 | bk-add numbers'
-	stop_units
-	for host in one two; do
-		ssh $host 'cp -a /var/lib/bk-bookied /var/lib/bk-zookeeper /srv'
-	done
-	start_units
+	take_snapshots
 	ssh one 'for i in 1 2 3; do bk-add -m "payroll $i" payroll; done'
 	newest=$(ssh one 'bk-ledger list -o "%l\n" payroll | tail -n 1')
 	stop_units
-	for host in one two; do
-		ssh $host 'rm -r /var/lib/bk-{bookied,zookeeper}; mv /srv/bk-{bookied,zookeeper} /var/lib'
-	done
+	revert one
+	revert two
 
 	follow 'Restoring machines from snapshots'
 	for host in one two; do
@@ -55,8 +56,67 @@ start_units() {
 	ssh one bk-server init
 	for host in "${servers[@]}"; do
 		wait_until 300 serves "$host"
-		ssh "$host" "bk-read --cluster zk://$host/ledgers numbers | cmp - <(seq 100)"
-		[ "$(ssh "$host" "bk-read --cluster zk://$host/ledgers orders")" = "$(printf 'order %d\n' 1 2 3)" ]
-		run ! ssh "$host" "bk-read --cluster zk://$host/ledgers payroll"
+		ssh "$host" "bk-read --cluster bk://$host numbers | cmp - <(seq 100)"
+		[ "$(ssh "$host" "bk-read --cluster bk://$host orders")" = "$(printf 'order %d\n' 1 2 3)" ]
+		run ! ssh "$host" "bk-read --cluster bk://$host payroll"
 	done
+}
+
+@test "snapshots readmit no machine while a server remembers its revocation" {
+	boot "${servers[@]}" web1 web2
+	follow 'Creating three servers'
+	follow 'Admitting a client machine'
+	ssh one bk-server admit web2 | ssh web2 bk-server import
+	start_work web1
+	take_snapshots
+	# The server three misses the revocation, and one forgets it.
+	ssh three "$(procedure 'RESTORING METADATA')"
+	run -75 ssh one bk-server revoke web2
+	await_progress
+	stop_units
+	revert one
+	revert two var/lib/bk-zookeeper
+	follow 'Restoring machines from snapshots'
+	is_refused_everywhere web2
+	finish_restore
+	await_progress
+	is_refused_everywhere web2
+	[ "$(ssh three bk-server admit | cut -f 1)" = web1 ]
+
+	stop_units
+	for host in "${servers[@]}"; do
+		revert "$host"
+	done
+	follow 'Restoring machines from snapshots' >restore.out 2>&1
+	grep 'admits web2' restore.out
+	finish_restore
+	finish_work
+}
+
+@test "ZooKeeper's files from before a rekey neither lock root out nor revive a password" {
+	local host old='-C /dev/null --cluster zk://127.0.0.1/ledgers --auth-file /root/old.auth'
+	boot "${servers[@]}" web1
+	follow 'Creating three servers'
+	follow 'Admitting a client machine'
+	ssh one "seq 100 | bk-add numbers; cp /etc/bk/server-keys/zookeeper.auth /root/old.auth
+	    bk-ledger list $old"
+	take_snapshots
+	ssh three "$(procedure 'RESTORING METADATA')"
+	follow 'After the theft of a server'
+	ssh one bk-server export server | ssh three bk-server import --replace --force
+	run -77 ssh one "bk-ledger list $old"
+
+	stop_units
+	for host in "${servers[@]}"; do
+		revert "$host" var/lib/bk-zookeeper
+	done
+	on_each 'systemctl start bk-zookeeper'
+	wait_until 300 serves one
+	ssh one "$(procedure 'From a copy of the files')"
+	finish_restore
+	run -77 ssh one "bk-ledger list $old"
+	ssh two bk-server admit web1 | ssh web1 bk-server import
+	ssh web1 bk-add -m line app.web1
+	ssh three bk-read numbers | cmp - <(seq 100)
+	await_health
 }

@@ -27,7 +27,7 @@ zxid_matches_server() {
 	ssh three systemctl start bk-zookeeper
 	wait_until 120 serves two
 	refuses 69 'quorum is split' one bk-server wait
-	ssh one bk-ledger metrics | grep '^bk_cluster_zookeeper_differs{server="two:2181"} 1'
+	ssh one bk-ledger metrics | grep '^bk_cluster_zookeeper_differs{server="two:3180"} 1'
 	# This is the remedy of bk-trouble(7).
 	ssh three systemctl stop bk-zookeeper
 	ssh two 'systemctl stop bk-zookeeper; mv /var/lib/bk-zookeeper /srv'

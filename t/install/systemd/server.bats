@@ -27,7 +27,7 @@ does_not_start() {
 	[ "$(procedure 'Admitting a client machine' | wc -l)" -le 2 ]
 	[ "$(procedure 'Growing to three servers' | wc -l)" -le 16 ]
 	[ "$(procedure 'Replacing a machine' | wc -l)" -le 5 ]
-	[ "$(procedure 'Replacing the secrets' | wc -l)" -le 14 ]
+	[ "$(procedure 'After the theft of a server' | wc -l)" -le 11 ]
 	[ "$(procedure 'Replacing a server by one of another name' | wc -l)" -le 12 ]
 	[ "$(procedure 'Growing to five servers' | wc -l)" -le 16 ]
 }
@@ -55,7 +55,9 @@ does_not_start() {
 	refuses 65 'not the complete' two bk-server import < <(head -c -4 keys.tgz)
 	refuses 65 'not the complete' two bk-server import </dev/null
 	etc_files two | diff before -
-	ssh one bk-server export client | ssh two bk-server import
+	refuses 64 'bk-server admit' one bk-server export client
+	[[ $output = *'bk-server revoke'* ]]
+	ssh two 'bk-ledger cluster credentials /etc/bk; rm -r /etc/bk/server-keys'
 	refuses 78 'export server' two bk-server create
 	ssh two 'rm -r /etc/bk/client-keys; bk-server keys one two'
 	etc_files two >before
@@ -78,8 +80,29 @@ does_not_start() {
 	# The bookie starts in spite of the refusal, and needs its id.
 	ssh two grep -x "'advertise two'" /var/lib/bk-cluster/config
 	ssh one 'echo 10.0.0.2 two >>/etc/hosts'
+	ssh two 'systemctl stop other; bk-server create; rm -r /etc/bk/server-keys'
+	ssh two 'bk-server import; systemctl start bk-zookeeper' <keys.tgz
+	wait_until 120 ssh one ': <>/dev/tcp/two/3888'
+	# A closed gate does not prove that ZooKeeper is stopped.
+	ssh two 'systemctl is-active bk-gate; systemctl stop bk-gate'
 	refuses 73 'already runs on two' one bk-server create
 	ssh one '[ ! -e /var/lib/bk-zookeeper/initialize ]'
+}
+
+@test "create names a missing jar, and the certificate is valid with any clock" {
+	boot one
+	create_zookeeper_keys one
+	ssh one 'openssl x509 -noout -dates -in /etc/bk/server-keys/quorum.pem' >dates
+	printf '%s\n' 'notBefore=Jan  1 00:00:00 1970 GMT' 'notAfter=Dec 31 23:59:59 9999 GMT' |
+	    diff - dates
+	ssh one 'printf "%s\r\n" "# JAVA_OPTIONS=-cp /none" \
+	    "JAVA_OPTIONS=\"-cp /usr/share/java/zookeeper.jar\"" >/etc/bk/zookeeper.env'
+	refuses 69 'lacks netty-codec.jar;' one bk-server create
+	ssh one 'rm /etc/bk/zookeeper.env; mv /usr/share/java/netty-handler.jar /root'
+	refuses 69 'lacks netty-handler.jar;' one bk-server create
+	ssh one '[ ! -e /var/lib/bk-zookeeper/initialize ]
+	    mv /root/netty-handler.jar /usr/share/java; bk-server create'
+	prints_nothing ssh one 'find /tmp -name zoo.cfg; find /proc/[0-9]*/exe -lname "*/java" 2>/dev/null || :'
 }
 
 @test "one server without keys creates no cluster by itself, purges, and stops ZooKeeper last" {
@@ -110,7 +133,8 @@ check_configuration() {
 	local setting
 	ssh two cat /run/bk-zookeeper/zoo.cfg >zoo.cfg
 	for setting in dataDir=/var/lib/bk-zookeeper autopurge.purgeInterval=1 \
-	    server.1=one:2888:3888 server.2=three:2888:3888 server.3=0.0.0.0:2888:3888; do
+	    maxClientCnxns=0 clientPortAddress=127.0.0.1 sslQuorum=true server.1=one:2888:3888 \
+	    server.2=three:2888:3888 server.3=0.0.0.0:2888:3888; do
 		grep -x $setting zoo.cfg
 	done
 	[ "$(ssh two cat /var/lib/bk-zookeeper/myid)" = 3 ]
@@ -142,7 +166,7 @@ check_stranger() {
 }
 
 check_changed_list() {
-	ssh two 'systemctl stop bk-server; echo cluster zk://one,two,four/ledgers >>/etc/bk/config'
+	ssh two 'systemctl stop bk-server; echo cluster bk://one,two,four >>/etc/bk/config'
 	prints_nothing ssh two "systemctl --no-legend --state=active,deactivating \
 	    list-units 'bk-*.service' 'bk-*.timer' 'hub-*'"
 	does_not_start two 'belongs to server 3 of one:2181 three:2181 two:2181'
@@ -167,7 +191,12 @@ check_forced_majority() {
 		ssh $host systemctl start bk-zookeeper
 	done
 	wait_until 120 serves two
+	for host in two three; do
+		ssh $host systemctl stop bk-gate
+	done
 	ssh one systemctl start bk-zookeeper
+	wait_until 120 has_logged one 'no gate responds there'
+	ssh two systemctl start bk-gate
 	wait_until 120 has_logged one 'would erase its data'
 	ssh one systemctl stop bk-zookeeper
 	for host in two three; do
@@ -210,38 +239,32 @@ recover() (
 )
 
 @test "on a machine of bk-cluster, keys names the procedure, and nothing advises cluster init" {
-	local host options='-C /dev/null --cluster zk://one/ledgers'
+	local options='-C /dev/null --cluster zk://127.0.0.1/ledgers'
 	grep -q 'three fresh machines' "$top/README"
-	boot one web1
+	boot one
 	ssh one systemctl start bk-cluster
 	run -0 create_zookeeper_keys one
 	[[ $output = *'Growing to three servers'* ]]
 	refuses 78 'bk-server move' one bk-server rekey
-	follow 'Admitting a client machine' 1
 	ssh one 'bk-server create; systemctl start bk-zookeeper'
 	wait_until 120 serves one
-	for host in one web1; do
-		refuses 78 'Growing to three servers' $host "bk-ledger list $options"
-		[[ $output != *'cluster init'* ]]
-		refuses 1 'bk-server move' $host "bk-ledger status $options"
-		[[ $output != *'cluster init'* ]]
-	done
+	# The other servers have these keys installed.
+	ssh one 'bk-server export server | tar -C /etc/bk -xz'
+	refuses 78 'Growing to three servers' one "bk-ledger list $options"
+	[[ $output != *'cluster init'* ]]
+	refuses 1 'bk-server move' one "bk-ledger status $options"
+	[[ $output != *'cluster init'* ]]
 }
 
 @test "the mark of a pending move is removed after the move" {
-	local mark=/etc/bk/client-keys/moving
-	boot one web1
+	local mark=/etc/bk/server-keys/moving
+	boot one
 	ssh one 'systemctl start bk-cluster; bk-add -m line log'
 	create_zookeeper_keys one
-	follow 'Admitting a client machine' 1
-	ssh one bk-server export client | ssh web1 bk-server import --replace
-	ssh web1 test -e $mark
+	ssh one bk-server export server | tar -tz server-keys/moving
 	ssh one "bk-server create; systemctl start bk-zookeeper
 	    systemctl disable --now bk-cluster bk-bookied hub-relay; bk-server move"
 	ssh one test ! -e $mark
-	follow 'Admitting a client machine' 1
-	ssh one bk-server export client | ssh web1 bk-server import --replace
-	ssh web1 test ! -e $mark
 	# The other servers remove the mark when they start, once their bookie has joined.
 	ssh one "touch $mark; mv /var/lib/bk-bookied /root
 	    /usr/local/share/bk/bk-ledger/prepare-server.sh; test -e $mark

@@ -94,8 +94,10 @@ await_lines() {
 	    bk-server init; bk-add -m secret app.logs'
 	etc_files logs >before
 	ssh logs bk-server keys logs
-	refuses 73 'cannot grow' logs bk-server keys logs web7 web8
-	refuses 78 'needs ZooKeeper' logs bk-server move
+	refuses 69 'ZooKeeper is missing' logs bk-server keys logs web7 web8
+	refuses 78 'use the port 3180' logs bk-server keys logs:4000 web7 web8
+	refuses 78 'bk-server keys' logs bk-server move
+	refuses 78 'needs ZooKeeper' logs bk-server replace
 	refuses 64 'bk-server admit' logs bk-server export client
 	refuses 64 usage logs bk-server admit web7 --force
 	etc_files logs | diff before -
@@ -136,6 +138,11 @@ await_lines() {
 	ssh logs "${output##*run: }"
 	run -0 admit web7 front
 	[[ $output != *'do not cover'* ]]
+	ssh web7 'echo "OPTIONS=\"--multiline=x --host other\"" >/etc/bk/add-app.env
+	    echo OPTIONS=--host=front >/etc/bk/journal.env'
+	run -0 admit web7 front
+	[[ $output = *'log app.other of bk-ship@app'* && $output != *bk-journal* ]]
+	ssh web7 rm /etc/bk/add-app.env /etc/bk/journal.env
 	[ "$(ssh web7 'bk-add -m one app.%h; bk-read app.front')" = one ]
 
 	admit web7

@@ -5,6 +5,7 @@ workers=()
 
 # start_work HOST: starts a shipper, a worker, and a service that feeds both with numbers. It
 # records each number whose job was acknowledged. Each host has its own logs and topic.
+# The service skips jobs while the worker has a backlog, which a slow worker would never finish.
 start_work() {
 	local worker=$1
 	workers+=("$worker")
@@ -13,7 +14,10 @@ start_work() {
 		while [ ! -e /mnt/stop ]; do
 			n=$(($(wc -l </var/log/app.log) + 1))
 			echo $n >>/var/log/app.log
-			! hub-pub -m $n jobs.$1 || echo $n >>/mnt/published.$1
+			backlog=$(hub-sub -s jobs --lag jobs.$1) || backlog=0
+			if [ "$backlog" -lt 10 ] && hub-pub -m $n jobs.$1; then
+				echo $n >>/mnt/published.$1
+			fi
 			sleep 0.5
 		done
 	END
@@ -65,4 +69,46 @@ finish_work() {
 	done
 	await_health
 	ssh "${from:-one}" bk-ledger check --deep
+}
+
+# on_each COMMANDS: runs them on each server.
+on_each() {
+	local host
+	for host in "${servers[@]}"; do
+		ssh "$host" "$1"
+	done
+}
+
+stop_units() {
+	local worker
+	for worker in "${workers[@]}"; do
+		ssh "$worker" "systemctl stop feed; $(procedure 'RESTORING METADATA')"
+	done
+	on_each "$(procedure 'RESTORING METADATA')"
+}
+
+start_units() {
+	local host
+	for host in "${servers[@]}" "${workers[@]}"; do
+		ssh "$host" "$(display bk-operate.7 'After either procedure' 3)"
+	done
+}
+
+# A restore loses the jobs and the results since the backup.
+forget_jobs() {
+	local worker
+	for worker in "${workers[@]}"; do
+		: >"machines/shared/published.$worker"
+	done
+}
+
+# Follows "After either procedure", whose first hub runs by hand.
+finish_restore() {
+	on_each "$(procedure 'After either procedure')"
+	ssh one bk-server init
+	ssh one 'systemd-run --unit first-hub --uid bk hub-relay -C /etc/bk/config --restored'
+	wait_until 300 ssh one 'hub-relay --list hubs | grep -w 4'
+	ssh one systemctl stop first-hub
+	forget_jobs
+	start_units
 }

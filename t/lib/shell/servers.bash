@@ -46,8 +46,45 @@ boot() {
 # "bk-server keys one" would set up a server without ZooKeeper.
 create_zookeeper_keys() {
 	local machine=$1
-	ssh "$machine" 'for file in machines server-keys; do . /usr/local/share/bk/bk-ledger/$file.sh; done
+	ssh "$machine" 'for file in machines server-keys single-server grow; do
+		. /usr/local/share/bk/bk-ledger/$file.sh
+	    done
 	    zookeeper_keys '"$machine"
+}
+
+# create_keys_without_gates HOST URI: creates the keys of a cluster that is not converted.
+create_keys_without_gates() {
+	ssh "$1" "bk-ledger cluster credentials /etc/bk --cluster $2"'
+	    for file in machines server-keys; do . /usr/local/share/bk/bk-ledger/$file.sh; done
+	    make_password $keys/quorum.auth ""; make_password $keys/super.auth super:'
+}
+
+# java_options HOST OPTIONS
+java_options() {
+	ssh "$1" "sed -i '/^JAVA_OPTIONS=/s|\$| $2|' /etc/bk/zookeeper.env"
+}
+
+# debian_jars NAME...: prints a class path.
+debian_jars() {
+	printf '/usr/share/java/%s.jar:' "$@"
+}
+
+# Downloads the newest ZooKeeper, and sets $new_zookeeper to its class path on the machines.
+# shellcheck disable=SC2034 # for the tests
+fetch_new_zookeeper() {
+	local name
+	for name in zookeeper zookeeper-jute; do
+		mvn -q dependency:copy -Dartifact=org.apache.zookeeper:$name:3.9.5 \
+		    -DoutputDirectory=machines/shared/zookeeper
+	done
+	for name in buffer codec common handler transport; do
+		mvn -q dependency:copy -Dartifact=io.netty:netty-$name:4.1.130.Final \
+		    -DoutputDirectory=machines/shared/netty
+	done
+	for name in commons-io metrics-core snappy-java slf4j-{api,simple}; do
+		ln -s "/usr/share/java/$name.jar" machines/shared/zookeeper
+	done
+	new_zookeeper='/mnt/zookeeper/*:/mnt/netty/*'
 }
 
 # Makes the machine one a secured cluster by itself.
@@ -122,9 +159,9 @@ has_logged() {
 excludes_strangers() {
 	local command
 	for command in 'bk-ledger list' 'bk-ledger cluster set lost-delay=1h' 'bk-add -m line log'; do
-		run -77 ssh two "$command -C /dev/null --cluster zk://one,two/ledgers"
+		run -77 ssh two "$command -C /dev/null --cluster zk://127.0.0.1/ledgers"
 	done
-	run -77 ssh two bk-ledger cluster init -C /dev/null --cluster zk://one,two/other
+	run -77 ssh two bk-ledger cluster init -C /dev/null --cluster zk://127.0.0.1/other
 }
 
 is_healthy() {
