@@ -69,6 +69,8 @@ def all_tests(build: str) -> list[Test]:
         Test("records", seed_after("t/random/shipping/run", "--records", "logrotate")),
         Test("readme", seed_after("t/random/shipping/run", "readme")),
         Test("periods", seed_after("t/random/periods/run"), is_linked=True),
+        Test("tally", seed_after("t/random/tally/run"), is_linked=True),
+        Test("fields", seed_after("t/random/fields/run"), is_linked=True),
         Test("intruder", seed_after("t/random/intruder/run"), is_linked=True),
         Test("admitted", seed_after("env", "BK_TEST_ADMITTED=1", "t/random/shipping/run",
                                     "logrotate")),
@@ -77,6 +79,8 @@ def all_tests(build: str) -> list[Test]:
         Test("queues", seed_after("t/random/queues/run")),
         Test("ordered", seed_after("t/random/queues/run", "--order")),
         Test("workers", seed_after("t/random/queues/run", "--workers"), is_linked=True),
+        Test("gates", lambda seed: ["t/random/operator/run", "--gates", str(seed), "5"],
+             is_linked=True),
         Test("operator", seed_after("t/random/operator/run")),
         Test("machines", seed_after("t/random/operator/run", "--machines")),
     ]

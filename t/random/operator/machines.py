@@ -1,7 +1,8 @@
 """Three machines that are set up as in bk-tour(7), and secured with keys.
 
 Each machine is a host of hosts.py with a small data disk. The test and most of its
-clients run on a fourth host.
+clients run on a fourth host. In a site with gates, only the gates and the checkers use
+ZooKeeper.
 """
 
 import os
@@ -16,6 +17,7 @@ from process import Process, output_of, step, wait_until
 
 NAMES = ["one", "two", "three"]
 CLUSTER = f"zk://{','.join(NAMES)}/ledgers"
+GATES = f"bk://{','.join(NAMES)}"
 DISK_SIZE = 192 * MIB
 
 
@@ -27,13 +29,17 @@ def replace_file(path: Path, text: str) -> None:
 class Identity:
     """The configuration and the key of one machine."""
 
-    def __init__(self, name: str, peer: str):
+    def __init__(self, name: str, peer: str, has_gates: bool, rights: str = ""):
         self.name = name
         self.peer = peer  # the first column in the peers file
+        self.rights = rights
         self.folder = Path(name).absolute()
         self.folder.mkdir()
         self.config = self.folder / "config"
-        self.config.write_text(f"cluster {CLUSTER}\n"
+        self.config.write_text(f"cluster {GATES if has_gates else CLUSTER}\n"
+                               "bk-gate.cluster zk://127.0.0.1/ledgers\n"
+                               f"bk-gate.key-file {Path('gates.key').absolute()}\n"
+                               f"bk-gate.servers {','.join(NAMES)}\n"
                                f"key-file {self.folder}/key\n"
                                f"peers-file {Path('peers').absolute()}\n")
         self.public_keys: list[str] = []
@@ -49,10 +55,11 @@ class Identity:
 
 
 class Machine(RemoteHost):
-    def __init__(self, number: int):
+    def __init__(self, number: int, has_gate: bool):
         super().__init__(NAMES[number - 1], number)
         self.number = number
-        self.identity = Identity(self.name, f"{self.address}:*")
+        self.has_gate = has_gate
+        self.identity = Identity(self.name, f"{self.address}:*", has_gate)
         self.folder = self.identity.folder
         self.bookie_id = f"{self.address}:3181"
         self.disk = Disk(self.folder / "srv", DISK_SIZE)
@@ -82,6 +89,10 @@ class Machine(RemoteHost):
             Server(f"{self.name}-hub", self, "hub-relay", "hub-relay"),
             Server(f"{self.name}-repair", self, "bk-replicate",
                    "bk-ledger", "replicate", "--follow")]
+        self.bookie = self.services[0]
+        self.gate = Server(f"{self.name}-gate", self, "bk-gate", "bk-gate")
+        if self.has_gate:
+            self.services.insert(0, self.gate)
 
     def start_services(self) -> None:
         for service in self.services:
@@ -103,6 +114,22 @@ class Machine(RemoteHost):
         self.zookeeper.stop(signal.SIGTERM)
         self.power_off()
 
+    def signal_gate(self, how: signal.Signals) -> None:
+        assert self.gate.process is not None
+        step(f"send {how.name} to {self.gate.name}")
+        self.gate.process.child.send_signal(how)
+
+    def block_ports(self, ports: str) -> None:
+        """Drop the packets of these ports. TCP delivers them after unblock_ports()."""
+        step(f"block the ports {ports} of {self.name}")
+        output_of(*self.enter, "nft", "table inet cut { chain input { type filter hook "
+                  f"input priority 0; tcp dport {{ {ports} }} drop; "
+                  f"tcp sport {{ {ports} }} drop; }}; }}")
+
+    def unblock_ports(self) -> None:
+        step(f"unblock the ports of {self.name}")
+        output_of(*self.enter, "nft", "delete table inet cut")
+
     def fill_disk(self) -> None:
         step(f"fill the disk of {self.name}")
         self.disk.fill("filler", 1)
@@ -113,22 +140,27 @@ class Machine(RemoteHost):
 
 
 class Site:
-    def __init__(self, conditions: Conditions):
+    def __init__(self, conditions: Conditions, has_gates: bool):
         self.conditions = conditions
+        self.has_gates = has_gates
         self.client = LocalHost()
-        self.machines = [Machine(number) for number in (1, 2, 3)]
+        self.machines = [Machine(number, has_gates) for number in (1, 2, 3)]
         Path("hosts").write_text("127.0.0.1 localhost\n" + "".join(
             f"{machine.address} {machine.name}\n" for machine in self.machines))
         output_of("mount", "--bind", "hosts", "/etc/hosts")
         self.identities = [machine.identity for machine in self.machines]
-        self.identities.append(Identity("client", "client"))
+        # The gates apply their rules to this key.
+        self.limited = Identity("limited", "limited", has_gates, "add=own* read=own*")
+        self.identities.append(Identity("client", "client", has_gates))
         os.environ["BK_CONFIG"] = str(self.identities[-1].config)
+        # Gates accept each other's tickets only if they have the same key.
+        self.gates_key = output_of("bk-bookied", "--keygen", "gates.key").strip()
         self.write_peers()
         conditions.prepare([*self.machines, self.client])
         for machine in self.machines:
             machine.power_on()
         self.await_zookeeper()
-        output_of("bk-ledger", "cluster", "init")
+        output_of("bk-ledger", "cluster", "init", "--cluster", CLUSTER)
         for services in zip(*(machine.services for machine in self.machines)):
             for service in services:
                 service.start()
@@ -156,9 +188,11 @@ class Site:
 
     def write_peers(self) -> None:
         """All machines share the file. Its last line admits the checker of copies."""
-        replace_file(Path("peers"), "".join(
-            f"{identity.peer} {key}\n" for identity in self.identities
-            for key in identity.public_keys) + f"{LOCAL_ADDRESS} plain read\n")
+        lines = [f"{identity.peer} {key} {identity.rights}\n"
+                 for identity in [*self.identities, self.limited]
+                 for key in identity.public_keys]
+        lines += [f"{machine.name}:3180 {self.gates_key}\n" for machine in self.machines]
+        replace_file(Path("peers"), "".join(lines) + f"{LOCAL_ADDRESS} plain read\n")
 
     def reload(self) -> None:
         """Send SIGHUP to the daemons. The running clients get no signal."""

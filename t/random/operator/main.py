@@ -1,7 +1,7 @@
-"""main.py [--machines] SEED EPISODES: runs one seed of a random test.
+"""main.py [--machines | --gates] SEED EPISODES: runs one seed of a random test.
 
-With --machines, that is the test in unattended.py. The other test checks that
-"bk-ledger status" and its advice can be trusted.
+With --machines, that is the test in unattended.py, and with --gates the one in gates.py.
+The remaining test checks that "bk-ledger status" and its advice can be trusted.
 
 Each episode adds a writer, causes one or two faults, and lets the operator follow the
 printed advice until status exits 0. Status also runs directly after each fault.
@@ -22,6 +22,7 @@ import sys
 import traceback
 from pathlib import Path
 
+import gates
 import unattended
 from advice import Operator
 from alarms import Stalls, check_no_alarm, raise_alarm
@@ -161,7 +162,8 @@ def run_test(seed: int, episodes: int) -> None:
 
 def main() -> int:
     seed, episodes = map(int, sys.argv[-2:])
-    test = unattended.run_test if sys.argv[1] == "--machines" else run_test
+    test = {"--machines": unattended.run_test,
+            "--gates": gates.run_test}.get(sys.argv[1], run_test)
     exit_on_signals()
     Stalls.watch()
     step(f"seed {seed}, with the programs in {Path(shutil.which('bk-add') or '').parent}")

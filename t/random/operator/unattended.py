@@ -8,47 +8,29 @@ acknowledged entry. At the end, every line is read back unless retention was all
 to delete it. In some episodes a writer on the machine dies, and its log is used during
 the fault. No program may ever crash. With a faultless seed, the episodes only use
 the clients, and there must be no alarm.
+
+With an odd seed, the cluster has gates. The test then ends with gates.py.
 """
 
 import random
 import time
 from collections.abc import Callable
-from pathlib import Path
 
 import dead_writers
+import gates
 from alarms import check_no_alarm, raise_alarm
 from cluster import zookeeper_mode
 from conditions import RETENTION_INTERVAL, Conditions
 from copies import acknowledged_lines, list_ledgers, verify_copies
 from costs import Costs
 from machines import CLUSTER, Machine, Site
-from process import (Failure, Process, attempt, check_survivors, let_pass, output_of,
-                     run_as_step, step, wait_until)
+from process import (Failure, attempt, check_survivors, let_pass, output_of, run_as_step,
+                     step, wait_until)
 from retention import DAY, Limits
-from writers import (LogWriter, Publisher, Shipper, Writer, check_costs, verify_finished,
-                     verify_retention)
+from writers import (Follower, LogWriter, Publisher, Shipper, Writer, check_costs,
+                     verify_finished, verify_retention)
 
 ROLL_SECONDS = 5
-
-
-class Follower:
-    """A client that prints the lines of a writer as they arrive."""
-
-    def __init__(self, writer: Writer, *command: str):
-        self.writer = writer
-        self.process = Process(f"{writer.name}-follower", *command, writer.name)
-
-    def catch_up(self) -> None:
-        def lines() -> list[str]:
-            check_survivors()
-            text = Path(f"{self.process.name}.out").read_text()
-            # Delivery is at least once, so repeated messages are dropped.
-            return list(dict.fromkeys(text.split("\n")[:-1]))
-
-        count = len(self.writer.acknowledged())
-        wait_until(lambda: len(lines()) >= count, f"the lines of {self.process.name}")
-        if lines()[:count] != self.writer.lines(0, count):
-            raise Failure(f"{self.process.name} printed wrong lines")
 
 
 class Clients:
@@ -204,7 +186,7 @@ def run_faultless_episode(rng: random.Random, site: Site, clients: Clients) -> N
 
 def run_test(seed: int, episodes: int) -> None:
     conditions = Conditions(seed, has_network=True)
-    site = Site(conditions)
+    site = Site(conditions, has_gates=seed % 2 == 1)
     costs, began = Costs(CLUSTER), time.monotonic()
     clients = Clients(conditions)
     faults = random.Random(seed).sample(range(len(FAULTS)), len(FAULTS))
@@ -215,7 +197,7 @@ def run_test(seed: int, episodes: int) -> None:
             run_faultless_episode(rng, site, clients)
         else:
             run_episode(rng, site, clients, faults[episode % len(faults)])
-        costs.sample(machine.services[0].process for machine in site.machines)
+        costs.sample(machine.bookie.process for machine in site.machines)
     step("END: finish the running clients, and read everything back")
     conditions.correct_clock()
     clients.finish()
@@ -229,3 +211,5 @@ def run_test(seed: int, episodes: int) -> None:
                 + int(time.monotonic() - began) // ROLL_SECONDS)
     if conditions.is_faultless:
         check_no_alarm()
+    elif site.has_gates:
+        gates.run_seed(site, seed)

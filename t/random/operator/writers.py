@@ -243,6 +243,26 @@ class Publisher(Writer):
         self.check_lines(list(dict.fromkeys(messages.splitlines())), count)
 
 
+class Follower:
+    """A client that prints the lines of a writer as they arrive."""
+
+    def __init__(self, writer: Writer, *command: str):
+        self.writer = writer
+        self.process = Process(f"{writer.name}-follower", *command, writer.name)
+
+    def catch_up(self) -> None:
+        def lines() -> list[str]:
+            check_survivors()
+            text = Path(f"{self.process.name}.out").read_text()
+            # Delivery is at least once, so repeated messages are dropped.
+            return list(dict.fromkeys(text.split("\n")[:-1]))
+
+        count = len(self.writer.acknowledged())
+        wait_until(lambda: len(lines()) >= count, f"the lines of {self.process.name}")
+        if lines()[:count] != self.writer.lines(0, count):
+            raise Failure(f"{self.process.name} printed wrong lines")
+
+
 def check_costs(costs: Costs, writers: list[Writer], *, faults: int, servers: int,
                 other_bytes: int = 0, other_ledgers: int) -> None:
     """Each fault may make each log and each topic's shard start a ledger."""
