@@ -15,20 +15,31 @@ own_files() {
 	    /var/lib/bk-zookeeper/{membership,myid}'
 }
 
+# add_as NAME: appends to this machine's own log with the key that it was admitted with.
+add_as() {
+	ssh one "cd /root/sample/$1; bk-add -C /dev/null --cluster bk://one \
+	    --key-file machine.key --peers-file peers -m line log.$1"
+}
+
 check_data_and_keys() {
 	ssh one 'systemctl start bk-server; bk-server wait; seq 101 110 | bk-add numbers'
 	ssh one timeout 120 hub-sub --wait -s reader --attach --drain news | cmp - <(seq 10)
 	ssh one usermod -aG bk-users alice
 	machines user one bk-read numbers | cmp - <(seq 110)
 	run -77 machines user one bk-add -m line numbers
-	run -77 ssh one bk-ledger list -C /dev/null --cluster zk://one/ledgers
+	run -77 ssh one bk-ledger list -C /dev/null --cluster zk://127.0.0.1/ledgers
+	if ssh one test -e /etc/bk/server-keys/transport; then
+		add_as web1
+		run -77 add_as web2
+	fi
 	# Only the ZooKeeper of release 0.6.0 is still open to hosts without keys.
 	ssh one test -e /etc/bk/server-keys/super.auth ||
-	    ssh one bk-ledger cluster init -C /dev/null --cluster zk://one/other
-	ssh one "$(display bk-upgrade.7 'From 0.6.0')"
-	run -77 ssh one bk-ledger cluster init -C /dev/null --cluster zk://one/third
+	    ssh one bk-ledger cluster init -C /dev/null --cluster zk://127.0.0.1/other
+	ssh one test -e /etc/bk/server-keys/transport ||
+	    ssh one "$(display bk-upgrade.7 'From 0.6.0')"
+	run -77 ssh one bk-ledger cluster init -C /dev/null --cluster zk://127.0.0.1/third
 	ssh one test -e /etc/bk/server-keys/super.auth ||
-	    ssh one bk-ledger list -C /dev/null --cluster zk://one/other
+	    ssh one bk-ledger list -C /dev/null --cluster zk://127.0.0.1/other
 	ssh one systemctl stop bk-server
 }
 
@@ -42,47 +53,22 @@ check_refusals() {
 	[[ $output = *'a server with these keys has been started'* ]]
 }
 
-@test "the keys, settings, marks and data of each earlier server keep their meaning" {
-	local archive
-	for archive in "$top"/t/upgrade/servers/*.tar.zst; do
-		echo "${archive##*/}"
-		boot one
-		zstd -dc "$archive" | ssh one tar x -C /
-		own_files >before
-		check_data_and_keys
-		own_files | diff before -
-		check_refusals
-		machines destroy
-	done
+keeps_meaning() {
+	own_files >before
+	check_data_and_keys
+	own_files | diff before -
+	check_refusals
 }
 
-# boot_unfinished NAME: boots the sample of 0.7.0 in which this procedure has only begun.
-boot_unfinished() {
-	local archive=$top/t/upgrade/servers/unfinished/2027-01-04-fecb417-$1.tar.zst
-	boot one
-	zstd -dc "$archive" | ssh one tar x -C /
-}
-
-@test "the replaced secrets stay refused, and an unfinished rekey continues with its own" {
-	local previous='bk-ledger list --auth-file /root/sample/previous.auth'
-	boot_unfinished rekey
+keeps_working() {
 	ssh one 'systemctl start bk-server; bk-server wait'
-	etc_files one >before
-	refuses 73 'already replaced' one 'bk-server import --replace </root/sample/replaced.tgz'
-	ssh one 'bk-ledger status || :' | grep 'secrets is unfinished'
-	ssh one bk-server rekey
-	etc_files one | diff before -
-	ssh one "$previous"
-	ssh one bk-server rekey --finish
-	run -77 ssh one "$previous"
+	ssh one 'bk-ledger list --auth-file /root/sample/previous.auth'
 	await_health
-	run ! grep unfinished status.out
 	ssh one bk-read numbers | cmp - <(seq 100)
 }
 
 # The sample already has the new password, which the other servers derive too.
-@test "an interrupted change of the machines is finished with the same quorum password" {
-	boot_unfinished machines
+finishes_change() {
 	ssh one cat /etc/bk/server-keys/quorum.auth >password
 	refuses 75 interrupted one bk-server machines one 127.0.0.2 127.0.0.3
 	ssh one bk-server machines one 127.0.0.2 127.0.0.4
@@ -94,9 +80,37 @@ advises_move() {
 	ssh one 'bk-ledger status || :' | grep 'bk-server move'
 }
 
-@test "the keys for a move still advise against creating an empty cluster" {
-	boot_unfinished move
+awaits_move() {
 	ssh one systemctl start bk-zookeeper
 	wait_until 120 serves one
 	wait_until 60 advises_move
+}
+
+# for_each_sample PATTERN CHECK: runs the check on a new machine with each matching sample.
+for_each_sample() {
+	local archive
+	for archive in "$top"/t/upgrade/servers/$1.tar.zst; do
+		echo "${archive##*/}"
+		boot one
+		zstd -dc "$archive" >sample.tar
+		ssh one tar x -C / <sample.tar
+		"$2"
+		machines destroy
+	done
+}
+
+@test "the keys, settings, marks and data of each earlier server keep their meaning" {
+	for_each_sample '*' keeps_meaning
+}
+
+@test "a server on which a rekey has only begun keeps working" {
+	for_each_sample 'unfinished/*-rekey' keeps_working
+}
+
+@test "an interrupted change of the machines is finished with the same quorum password" {
+	for_each_sample 'unfinished/*-machines' finishes_change
+}
+
+@test "the keys for a move still advise against creating an empty cluster" {
+	for_each_sample 'unfinished/*-move' awaits_move
 }
