@@ -225,7 +225,7 @@ measure_kafka_wan() {
 		distant_row "write one line" kcat-add-line bk-add add-line
 		distant_row "read one line" kcat-read-line bk-read read-line
 		distant_row "write 108 MB" "$writing" bk-add add-large
-		distant_row "write 108 MB, 1 copy" "$writing" bk-add add-one-copy ">= 0.8"
+		distant_row "write 108 MB, 1 copy" "$writing" bk-add add-one-copy
 		distant_row "read 108 MB" "$reading" bk-read read-large
 	done
 	narrow_hub_rows
