@@ -24,6 +24,7 @@ install_manual() {
 		done
 	done <<-END
 	syslog bk-listen
+	python bk-python
 	rotated bk-ship bk-shipping
 	search bk-read bk-ledger-index
 	retention bk-ledger-retention hub-pub

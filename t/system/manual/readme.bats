@@ -105,6 +105,19 @@ teardown_file() {
 	[[ $(bk-read --match 'app.*') = *live ]]
 }
 
+@test "the count over time draws the README's bars on a terminal" {
+	local command
+	export XDG_STATE_HOME=$BATS_TEST_TMPDIR/state TZ=CET-1
+	{
+		seq -f '2025-12-22 02:10:00 status=502 n=%g' 212
+		echo '2025-12-22 03:10:00 status=200 bytes=502'
+		seq -f '2025-12-22 04:10:00 status=500 n=%g' 45
+	} | bk-add -q --line-time app.web
+	command=$(sed -n 's/^    \$ \(.*--tally.*\)/\1/p' "$top/README")
+	script -qec "stty cols 80; $command" /dev/null </dev/null | tr -d '\r' |
+	    diff - <(sed -n 's/^    \(2025-12-22T\)/\1/p' "$top/README")
+}
+
 @test "inetd stores the lines that arrive on a port" {
 	sed -n 's/^#127/127/p' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ' | diff - <(readme_block 5)
 	inetd_stores "$(readme_block 5)" "received.$(uname -n)"
