@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool
-is_ascii(struct bk_bytes text)
+bool
+expression_is_ascii(struct bk_bytes text)
 {
 	uint8_t all = 0;
 
@@ -21,7 +21,7 @@ expression_is_unicode(const char *pattern)
 {
 	struct bk_bytes text = bk_text_bytes(pattern);
 
-	return (!is_ascii(text) && bk_utf8_valid(text));
+	return (!expression_is_ascii(text) && bk_utf8_valid(text));
 }
 
 /* Returns whether a valid pattern uses the escape \p or \P. Those characters are plain text
@@ -112,7 +112,7 @@ choose(const struct expression *e, struct bk_bytes text,
 	struct bk_bytes match;
 
 	/* All forms agree on an ASCII text, and the one for bytes is the fastest. */
-	if (!has_choice || is_ascii(text)) {
+	if (!has_choice || expression_is_ascii(text)) {
 		chosen[0] = e->forms[has_choice ? FORM_BYTES : FORM_MAIN];
 		return (1);
 	}

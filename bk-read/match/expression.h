@@ -23,6 +23,7 @@ struct expression {
 	bool defines_field;       /* One of its groups is used as a key. */
 };
 
+bool expression_is_ascii(struct bk_bytes text);
 /* Returns whether a pattern is valid UTF-8, and not just ASCII. */
 bool expression_is_unicode(const char *pattern);
 /* Compiles the value of the long option `option`, or exits with a usage error. */

@@ -4,6 +4,7 @@
 #include "bk-read/journal/short.h"
 #include "bk-read/match/envelope.h"
 #include "bk-read/match/expression.h"
+#include "bk-read/match/folded_set.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/word_set.h"
 #include "bk-read/match/words.h"
@@ -20,6 +21,9 @@
 #define SET_MIN 4
 #define NO_MEMORY "out of memory"
 
+/* How an alternative is searched for. The alternatives are stored in this order. */
+enum method { BY_WORD_SET, BY_FOLDED_SET, ONE_BY_ONE, NMETHODS };
+
 struct matcher {
 	struct bk_bytes *texts; /* The texts of --find-from and --find. */
 	/* The longest part of each text that literal_find() can search for. */
@@ -27,13 +31,16 @@ struct matcher {
 	/* With `needs_alternative`, a match has one of the first `nalternatives` texts. */
 	size_t nalternatives;
 	bool needs_alternative;
-	/* The first `nset` alternatives. Copies of the matcher borrow the set. */
+	/* The sets hold the first `nset` alternatives, of which the word set has the first
+	 * `nplain`. Copies of the matcher borrow the sets. */
 	struct word_set *set, *own_set;
-	size_t nset;
+	struct folded_set *folded, *own_folded;
+	size_t nplain, nset;
+	struct bk_buf folded_payload;
 	/* Every matching payload contains the part of at least one alternative. */
 	bool skips_by_parts;
 	/* One for each text, then for each --grep, and from `first_omit` on for each --omit.
-	 * A text has no form if words_find() suffices. */
+	 * A text has no form if a set holds it, or if words_find() suffices. */
 	struct expression *expressions;
 	size_t ntexts, first_omit, nexpressions;
 	bool ignore_case, journal;
@@ -60,6 +67,8 @@ matcher_free(struct matcher *m)
 	free(m->texts);
 	free(m->parts);
 	word_set_free(m->own_set);
+	folded_set_free(m->own_folded);
+	bk_buf_fini(&m->folded_payload);
 	if (m->own_state != NULL)
 		m->further->free(m->own_state);
 	short_fini(&m->short_format);
@@ -77,6 +86,8 @@ allocate(const struct matcher *model)
 		return (NULL);
 	*m = *model;
 	m->own_set = NULL;
+	m->own_folded = NULL;
+	m->folded_payload = (struct bk_buf){0};
 	m->own_state = NULL;
 	m->short_format = (struct short_format){0};
 	m->envelope = (struct envelope){0};
@@ -142,7 +153,7 @@ set_text(struct matcher *m, size_t i, const char *text)
 		require(m, part->data, part->len);
 	else
 		m->skips_by_parts &= part->len >= REQUIRED_MIN;
-	return (!folds || words_fold(&m->expressions[i], text));
+	return (!folds || i < m->nset || words_fold(&m->expressions[i], text));
 }
 
 static void
@@ -161,29 +172,52 @@ set_grep(struct matcher *m, struct expression *e, const char *pattern,
 			literal, sizeof(literal)));
 }
 
-/* Sets the alternatives, beginning with those that a word set can hold. Returns false when
- * out of memory. */
-static bool
-set_alternatives(struct matcher *m, struct bk_opt_list list,
-    struct bk_opt_list find)
+static enum method
+best_method(const struct matcher *m, const char *text)
 {
-	size_t nplain = 0, others = m->nalternatives;
+	if (strlen(text) > WORD_SET_TEXT_MAX)
+		return (ONE_BY_ONE);
+	return (needs_folding(m, text) ? BY_FOLDED_SET : BY_WORD_SET);
+}
 
+static const char *
+alternative(const struct matcher_spec *spec, size_t i)
+{
+	return (i < spec->list.n ? spec->list.values[i] :
+				   spec->find.values[i - spec->list.n]);
+}
+
+/* Sets the alternatives, and builds their sets. Returns false when out of memory. */
+static bool
+set_alternatives(struct matcher *m, const struct matcher_spec *spec)
+{
+	size_t counts[NMETHODS] = {0}, next[NMETHODS] = {0};
+
+	for (size_t i = 0; i < m->nalternatives; i++)
+		counts[best_method(m, alternative(spec, i))]++;
+	for (size_t i = 0; i < ONE_BY_ONE; i++)
+		next[i + 1] = next[i] + (counts[i] >= SET_MIN ? counts[i] : 0);
+	m->nplain = next[BY_FOLDED_SET];
+	m->nset = next[ONE_BY_ONE];
+	m->skips_by_parts &= m->nset == 0;
 	for (size_t i = 0; i < m->nalternatives; i++) {
-		const char *text =
-		    i < list.n ? list.values[i] : find.values[i - list.n];
-		bool is_plain = !needs_folding(m, text) &&
-		    strlen(text) <= WORD_SET_TEXT_MAX;
+		const char *text = alternative(spec, i);
+		enum method method = best_method(m, text);
 
-		if (!set_text(m, is_plain ? nplain++ : --others, text))
+		if (counts[method] < SET_MIN)
+			method = ONE_BY_ONE;
+		if (!set_text(m, next[method]++, text))
 			return (false);
 	}
-	if (nplain < SET_MIN)
+	if (m->nplain > 0 &&
+	    (m->set = m->own_set =
+		    word_set_new(m->texts, m->nplain, m->ignore_case)) == NULL)
+		return (false);
+	if (m->nset == m->nplain)
 		return (true);
-	m->set = m->own_set = word_set_new(m->texts, nplain, m->ignore_case);
-	m->nset = nplain;
-	m->skips_by_parts = false;
-	return (m->set != NULL);
+	m->folded = m->own_folded =
+	    folded_set_new(m->texts + m->nplain, m->nset - m->nplain);
+	return (m->folded != NULL);
 }
 
 struct matcher *
@@ -203,7 +237,7 @@ matcher_new(const struct matcher_spec *spec)
 	    .further = spec->further,
 	    .further_state = spec->further_state,
 	    .failure = NO_MEMORY});
-	bool ok = m != NULL && set_alternatives(m, spec->list, find);
+	bool ok = m != NULL && set_alternatives(m, spec);
 
 	for (size_t i = nalternatives; ok && i < ntexts; i++)
 		ok = set_text(m, i, find.values[i - spec->list.n]);
@@ -311,17 +345,32 @@ skip(void *state, struct bk_bytes text)
 	return (MAX(own, further));
 }
 
+/* Like search(), for the texts of both sets. */
+static inline int
+search_sets(struct matcher *m, struct bk_bytes payload)
+{
+	int found = m->set != NULL && word_set_matches(m->set, payload);
+
+	if (found == 0 && m->folded != NULL)
+		found = folded_set_test(m->folded, payload, &m->folded_payload);
+	if (found < 0)
+		m->failure = NO_MEMORY;
+	return (found);
+}
+
 /* The failure of an alternative does not matter if another one matches. */
 static enum bk_match
 test_alternatives(struct matcher *m, struct bk_bytes payload,
     struct bk_bytes printed)
 {
-	enum bk_match result = BK_NO_MATCH;
+	int stored = search_sets(m, payload);
+	int shown = stored != 1 && printed.data != payload.data ?
+	    search_sets(m, printed) :
+	    0;
+	enum bk_match result =
+	    stored < 0 || shown < 0 ? BK_MATCH_FAILED : BK_NO_MATCH;
 
-	if (m->set != NULL &&
-	    (word_set_matches(m->set, payload) ||
-		(printed.data != payload.data &&
-		    word_set_matches(m->set, printed))))
+	if (stored == 1 || shown == 1)
 		return (BK_MATCH);
 	for (size_t i = m->nset; i < m->nalternatives; i++) {
 		int found = search_entry(m, i, payload, printed);
@@ -434,23 +483,17 @@ matcher_explain(struct matcher *m, struct bk_bytes payload)
 	return (m->failure);
 }
 
-static void
-mark_text(const struct matcher *m, struct bk_bytes text,
-    struct bk_bytes payload, bool *marks)
-{
-	for (size_t at = 0;
-	     (at = words_find(payload, at, text, m->ignore_case)) < payload.len;
-	     at += text.len)
-		memset(marks + at, true, text.len);
-}
-
 void
 matcher_mark(struct matcher *m, struct bk_bytes payload, bool *marks)
 {
+	if (m->folded != NULL)
+		folded_set_mark(m->folded, payload, marks);
 	for (size_t i = 0; i < m->first_omit; i++) {
-		if (is_plain_text(m, i))
-			mark_text(m, m->texts[i], payload, marks);
-		else
+		bool is_folded = i >= m->nplain && i < m->nset;
+
+		if (!is_plain_text(m, i))
 			expression_mark(&m->expressions[i], payload, marks);
+		else if (!is_folded)
+			words_mark(payload, m->texts[i], m->ignore_case, marks);
 	}
 }

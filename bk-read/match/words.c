@@ -47,6 +47,16 @@ words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
 	return (text.len);
 }
 
+void
+words_mark(struct bk_bytes text, struct bk_bytes words, bool ignore_case,
+    bool *marks)
+{
+	for (size_t at = 0;
+	     (at = words_find(text, at, words, ignore_case)) < text.len;
+	     at += words.len)
+		memset(marks + at, true, words.len);
+}
+
 /* Appends the expression for the character of `len` bytes at `c`. */
 static int
 put_character(struct bk_buf *out, const char *c, size_t len)

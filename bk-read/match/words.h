@@ -16,6 +16,9 @@ bool words_may_end(struct bk_bytes text, size_t at);
  * letters can be ignored. */
 size_t words_find(struct bk_bytes text, size_t at, struct bk_bytes words,
     bool ignore_case);
+/* Sets marks[i] for each byte i of the text that is part of such a match. */
+void words_mark(struct bk_bytes text, struct bk_bytes words, bool ignore_case,
+    bool *marks);
 /* Compiles an expression that finds `words`, which must be valid UTF-8, ignoring case.
  * Returns false when out of memory. */
 bool words_fold(struct expression *e, const char *words);

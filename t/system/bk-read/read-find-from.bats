@@ -77,6 +77,41 @@ prints() {
 	[ "$(bk-read --journal --find-from ids journal | grep -o '.\[7' | xargs)" = 'a[7 b[7' ]
 }
 
+# bats test_tags=quick
+@test "with -i, a list of non-ASCII lines finds what each line finds alone" {
+	kelvin=$'\342\204\252' ohm=$'\342\204\246'
+	long=$(printf 'я%.0s' {1..200})
+	printf '%s\n' Ошибка σοφος straẞe Ⱥb "5$ohm" 𐐨1 注文a 'é ok' "ü$kelvin" 😀ǆ "$long" >list
+	printf '%s\n' ОШИБКА $'\377оШибка\320' ΣΟΦΟΣ σοφοσ STRAßE ⱥB 5ω '\n5Ω' 𐐀1 注文A 'É OK' \
+	    "Ü$kelvin" 😀ǅ "${long//я/Я}" 'ⱥⱥ ⱥb' >found
+	printf '%s\n' ошибк $'оши\377бка' σοφός STRASSE ⱥbc 15ω 𐐀12 "é o$kelvin" ük 😁ǆ '' >others
+	{ cat others found others && seq 30000; } | bk-add log
+	mapfile -t texts <list
+	for text in "${texts[@]}"; do bk-read -i --find "$text" log; done | sort | cmp - <(sort found)
+	printf '%s\n' none1 none2 none3 STRASSE >ascii
+	for indexed in no yes; do
+		bk-read -i --find-from list log | cmp - found
+		bk-read -i --any "${texts[@]/#/--find=}" log | cmp - found
+		bk-read -i --find-from ascii --find-from list log |
+		    cmp - <(echo STRASSE; cat found; echo STRASSE)
+		prints '' --find-from list log
+		[ $indexed = yes ] || bk-ledger index -q log
+	done
+	is_fully_indexed log
+}
+
+@test "with -i, non-ASCII lines are found in a printed journal entry, and coloured" {
+	printf '%s\n' 'Ⱥ[7]' ошибка é ü >list
+	printf '{"__CURSOR":"c","__REALTIME_TIMESTAMP":"1","_PID":"7","_COMM":"%s","MESSAGE":"m"}\n' \
+	    a ⱥ | bk-add journal
+	prints 1 -i --journal --find-from list --tally journal
+	# Folding shortens the characters before the matches.
+	bk-add -m 'ⱥⱥ ОШИБКА и ⱥ[7] x' log
+	on=$'\e[01;31m' off=$'\e[m'
+	[ "$(script -qec 'bk-read -q -i --find-from list log' /dev/null </dev/null)" = \
+	    "ⱥⱥ ${on}ОШИБКА$off и ${on}ⱥ[7]$off x"$'\r' ]
+}
+
 @test "random lists give the result of grep -wF, with and without an index" {
 	perl -e 'srand shift;
 	    sub id { (sprintf("%08x%08X", rand 2**32, rand 2**32), "req-" . (1e9 + int rand 1e5),

@@ -1,0 +1,24 @@
+/* folded_set.h - searches for many non-ASCII texts in one pass, and ignores case as
+ * words_fold() does. */
+#ifndef READ_FOLDED_SET_H
+#define READ_FOLDED_SET_H
+
+#include "base/buf.h"
+
+/* Several threads may use a set at once. */
+struct folded_set;
+
+/* Each text must satisfy expression_is_unicode(), and have at most WORD_SET_TEXT_MAX bytes.
+ * Returns NULL when out of memory. */
+struct folded_set *folded_set_new(const struct bk_bytes *texts, size_t n);
+void folded_set_free(struct folded_set *s); /* Accepts NULL. */
+/* Returns 1 if the payload has any of the texts as whole words, 0 if not, or -1 when out of
+ * memory. `space` is the calling thread's scratch buffer. */
+int folded_set_test(const struct folded_set *s, struct bk_bytes payload,
+    struct bk_buf *space);
+/* Sets marks[i] for each byte i of the payload that is part of a match. Sets none when out
+ * of memory. */
+void folded_set_mark(const struct folded_set *s, struct bk_bytes payload,
+    bool *marks);
+
+#endif
