@@ -69,6 +69,19 @@ has_records() {
 	prints_nothing bk-ledger cluster conversion
 }
 
+@test "the actions that serve bk-server refuse --force, and change nothing" {
+	local action
+	start_bookie b1
+	for action in 'conversion secrets 1234' servers dedicate 'revoke etc/quorum.auth' \
+	    'credentials made'; do
+		# shellcheck disable=SC2086 # an action and its operands
+		run -64 bk-ledger cluster --force $action
+		[[ $output = *'--force applies only to protect'* ]] || fail "$output"
+	done
+	prints_nothing bk-ledger cluster conversion
+	[ ! -e made ]
+}
+
 @test "a record keeps its first value, and 'end' deletes all records" {
 	start_bookie b1
 	bk-ledger cluster conversion secrets 1234
