@@ -62,7 +62,9 @@ prepare_conversion() {
 	require_installed_keys
 	has_quorum_password || die 78 'bk-server has not secured this cluster, so it cannot convert it'
 	if ! uses_gates && [[ $cluster != */ledgers || "${machines[*]%:2181}" = *:* ]]; then
-		die 78 "only a cluster at /ledgers and port 2181 can be converted, not $cluster"
+		die 78 "only a cluster at /ledgers and port 2181 can be converted, not $cluster;" \
+		    "to change the port, stop bk-server on all servers, remove $data/membership," \
+		    "and remove the ports from the setting 'cluster' on all machines"
 	fi
 	[[ $(setting cluster %w) = "$keys"/* ]] || is_converted ||
 	    die 78 "$(setting cluster %w) would override the new setting 'cluster'; remove that line"
@@ -77,8 +79,14 @@ prepare_conversion() {
 	make_scratch
 }
 
-# install_next DIR
+# install_next DIR: $next is briefly absent if it had other secrets, which nothing uses yet.
+# After the first round ZooKeeper cannot start without $next, so the same secrets stay in place.
 install_next() {
+	if cmp -s {"$1","$next"}/quorum.pem; then
+		[ ! -e "$1/closed" ] || touch "$next/closed"
+		sync "$next"
+		return
+	fi
 	sync "$1"/* "$1"
 	[ ! -e "$next" ] || mv "$next" "$new/discarded"
 	mv "$1" "$next"
@@ -128,7 +136,7 @@ import_conversion() {
 	[ "$(transport)" = plain ] || cmp -s {"$from","$keys"}/quorum.pem ||
 	    die 73 'this machine is being converted with other secrets; nothing was changed'
 	[ "$(transport)" != tls ] || return 0
-	[[ $(transport) != plain && ! -e $from/closed ]] || install_next "$from"
+	install_next "$from"
 	[ ! -e "$next/closed" ] || install_round 2
 }
 
@@ -207,31 +215,42 @@ run_round() {
 	read_records
 }
 
-# Prints the addresses of the other machines that have a session at ZooKeeper's own port.
+# list_direct_clients [--force]: prints the addresses of the other machines that have a session
+# at ZooKeeper's own port. A complete response lists at least the probe's own connection.
 list_direct_clients() {
 	local host sessions
 	for host in "${machines[@]%:*}"; do
 		sessions=$(probe "$host:2181" 10 'echo cons >&3 && cat <&3')
-		grep -q '^ /' <<<"$sessions" || echo "unknown, because $host refuses the command cons"
+		if ! grep -q '^ /' <<<"$sessions"; then
+			say "the ZooKeeper of $host is down or refuses the command 'cons', so its" \
+			    'clients are unknown'
+			[ -n "${1-}" ] || die 69 "nothing was changed; start it, add 'cons' to" \
+			    'any 4lw.commands.whitelist in its /etc/bk/zookeeper.env, or use --force'
+		fi
 		sed -En 's/^ \/\[?([0-9a-f.:]+)(%[^]]*)?\]?:[0-9]+\[.*sid=.*/\1/p' <<<"$sessions" |
 		    grep -vE '^127\.|^(0:)+1$' || :
 	done
 }
 
+# list_old_hosts [--force]: "set -e" has no effect in a command substitution.
 list_old_hosts() {
-	local address name
-	read_records
-	{ awk '$1 == "latest" || $1 == "open" { print $2 }' <<<"$records"; list_direct_clients; } |
-	    while read -r address; do
-		    name=$(timeout 5 getent hosts "$address" | awk 'NR == 1 { print $2 }') || :
-		    echo "${name:-$address}"
-	    done | sort -u
+	local addresses address name
+	read_records || exit
+	addresses=$(awk '$1 == "latest" || $1 == "open" { print $2 }' <<<"$records"
+	    list_direct_clients "$@") || exit
+	for address in $addresses; do
+		name=$(timeout 5 getent hosts "$address" | awk 'NR == 1 { print $2 }') || :
+		echo "${name:-$address}"
+	done | sort -u
 }
 
 # require_no_old_hosts [--force]: waits a little for programs that have just been restarted.
 require_no_old_hosts() {
 	local end=$((SECONDS + 5)) hosts
-	while hosts=$(list_old_hosts) || exit; [[ -n $hosts && -z ${1-} ]] && ((SECONDS < end)); do
+	while
+		hosts=$(list_old_hosts "$@") || exit
+		[[ -n $hosts && -z ${1-} ]] && ((SECONDS < end))
+	do
 		sleep 1
 	done
 	[ -n "$hosts" ] || return 0

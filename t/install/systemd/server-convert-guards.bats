@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Checks the refusals of "bk-server convert", with the sample of a server of 0.7.0.
-# limit: 600 s
+# limit: 900 s
 # bats file_tags=root,slow
 # suite: ops
 
@@ -45,6 +45,45 @@ sample=$top/t/upgrade/servers/2027-01-04-fecb417.tar.zst
 	ssh one bk-server admit web1 add=orders read=orders | ssh web1 bk-server import
 	ssh web1 'seq 11 20 >>/var/log/orders.log; bk-ship orders /var/log/orders.log'
 	ssh one bk-read orders | cmp - <(seq 20)
+}
+
+@test "the conversion revokes both sets of secrets of a rekey that 0.7.0 began" {
+	boot one
+	zstd -dc "${sample%/*}/unfinished/2027-01-04-fecb417-rekey.tar.zst" | ssh one tar x -C /
+	ssh one 'systemctl start bk-server; bk-server wait; cp -a /etc/bk/client-keys /mnt/exported'
+	refuses 78 'those of an unfinished rekey' one bk-server rekey --finish
+	ssh one bk-ledger list --auth-file /root/sample/previous.auth
+	ssh one 'bk-server convert; bk-server convert; bk-server convert --finish'
+	run -77 ssh one bk-ledger list --cluster zk://127.0.0.1/ledgers \
+	    --auth-file /root/sample/previous.auth
+	rejects_exported_keys one
+	has_new_layout one
+	ssh one bk-read numbers | cmp - <(seq 100)
+}
+
+@test "another port, hidden clients and an interrupted import do not block the conversion" {
+	boot one
+	zstd -dc "$sample" | ssh one tar x -C /
+	ssh one 'sed -i s,//one/,//one:2182/, /etc/bk/*-keys/config
+	    sed -i s/:2181/:2182/ /var/lib/bk-zookeeper/membership'
+	refuses 78 'remove /var/lib/bk-zookeeper/membership' one bk-server convert
+	ssh one 'rm /var/lib/bk-zookeeper/membership; sed -i s/:2182// /etc/bk/*-keys/config'
+
+	java_options one -Dzookeeper.4lw.commands.whitelist=srvr,mntr
+	ssh one 'systemctl start bk-server; bk-server wait; bk-server convert; bk-server convert
+	    cp -a /etc/bk /root/round-2'
+	refuses 69 "one is down or refuses the command 'cons'" one bk-server convert --finish
+	run -0 ssh one bk-server convert --finish --force
+	[[ $output = *'clients are unknown'* && $output != *'used the old keys'* ]] || fail "$output"
+
+	# This server missed the last round, and its import is killed after the first rename.
+	ssh one 'bk-server export server >/root/converted; rm -r /etc/bk; mv /root/round-2 /etc/bk
+	    mv() { command mv "$@"; kill -KILL $$; }; export -f mv
+	    bk-server import </root/converted || [ $? = 137 ]'
+	ssh one 'test -e /etc/bk/server-keys/next/quorum.auth
+	    bk-server import </root/converted; bk-server convert --finish'
+	has_new_layout one
+	ssh one bk-read numbers | cmp - <(seq 100)
 }
 
 @test "a step refuses while another server is down, and changes nothing" {

@@ -28,3 +28,13 @@ load ../../lib/shell/server-work
 	ssh one bk-server wait
 	finish_work
 }
+
+@test "an unlisted machine of a cluster without gates imports the changed list of servers" {
+	boot one store
+	create_keys_without_gates one zk://one,127.0.0.2,127.0.0.3/ledgers
+	ssh one bk-server export server | ssh store bk-server import
+	ssh one bk-server machines one 127.0.0.2 127.0.0.4
+	ssh one bk-server export server | ssh store bk-server import --replace
+	ssh store bk-ledger config | grep -F zk://127.0.0.2,127.0.0.4,one/ledgers
+	diff <(etc_files one) <(etc_files store)
+}

@@ -95,3 +95,20 @@ has_records() {
 	bk-ledger cluster conversion end
 	prints_nothing bk-ledger cluster conversion
 }
+
+# check_old_hosts OPTION...: runs the last step's check without ZooKeeper servers, and gives
+# bk-ledger these options.
+check_old_hosts() {
+	# shellcheck disable=SC2016 # for the inner shell
+	bash -c '. "$0/machines.sh"; . "$0/convert.sh"; machines=() options=("$@")
+	    ledger() { bk-ledger "$@" "${options[@]}"; }
+	    require_no_old_hosts' "$top/bk-ledger/etc" "$@"
+}
+
+# bats test_tags=quick
+@test "the check for old keys fails if it cannot read the records" {
+	start_bookie b1
+	check_old_hosts -C etc/config --cluster "$BK_CLUSTER"
+	! check_old_hosts -C /dev/null --cluster "bk://127.0.0.1:$(free_port)" ||
+	    fail 'unreadable records passed for none'
+}
