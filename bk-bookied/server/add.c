@@ -88,7 +88,6 @@ add_entry(struct client *c, const struct bk_request *req)
 	s->counts.adds += count;
 	s->add_requests++;
 	c->has_added = true;
-	respond_add(c, req, status, position,
-	    c->waits != NULL ? c->since : s->latency.arrival);
+	respond_add(c, req, status, position, client_arrival(c));
 	return (SERVED);
 }

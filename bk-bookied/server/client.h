@@ -155,6 +155,13 @@ client_can_respond(const struct client *c)
 	return (c->peer.conn != NULL && !c->is_broken);
 }
 
+/* Return when the request that is being served arrived. */
+static inline int64_t
+client_arrival(const struct client *c)
+{
+	return (c->waits != NULL ? c->since : c->server->latency.arrival);
+}
+
 /* Check that the peer has permission `right` for the ledger. Return BK_OK, or
  * the error status to send. Permissions can depend on the named log that the
  * ledger belongs to. BK_ECANCELED means that the request must wait until

@@ -9,6 +9,7 @@
  */
 #include "bk-bookied/server/ledger_name.h"
 
+#include "base/os/clock.h"
 #include "bk-bookied/store/store.h"
 #include "client/core/credentials.h"
 #include "client/ledger/ledger_times.h"
@@ -24,6 +25,7 @@ struct slot {
 	enum { EMPTY, PENDING, RESOLVED } state;
 	enum bk_status status;
 	int64_t ledger_id;
+	int64_t began; /* When the lookup started. */
 	struct ledger_names *names;
 	struct bk_fiber *lookup;
 	/* The lookup sets a watch, and `has_changed` is true once that has fired. */
@@ -109,31 +111,58 @@ on_change(void *slot, enum bk_watch_event event, const char *path)
 	((struct slot *)slot)->has_changed = true;
 }
 
-static void
-look_up(void *arg)
+static enum bk_status
+read_ledger(struct slot *s)
 {
-	struct slot *s = arg;
-	struct ledger_names *n = s->names;
 	struct bk_ledger_meta m;
-	enum bk_status status;
-
-	if (bk_fiber_cancelled())
-		return;
-	bk_meta_sync(n->tree->meta, n->tree->root, bk_meta_ignore, NULL);
-	status = bk_ledger_read(n->tree, s->ledger_id,
+	enum bk_status status = bk_ledger_read(s->names->tree, s->ledger_id,
 	    s->is_watched ? (struct bk_watch){on_change, s} : BK_NO_WATCH, &m,
 	    NULL);
+
 	if (status == BK_OK) {
 		copy_name(s, &m);
 		copy_rules(s, &m);
 	}
 	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
+/* ZooKeeper's leader responds to a sync at once, even if it has not applied a write that a
+ * follower has already reported to its client. A transaction is ordered after that write. */
+static enum bk_status
+read_after_transaction(struct slot *s)
+{
+	const struct bk_tree *tree = s->names->tree;
+	char path[BK_PATH_MAX + 1];
+	struct bk_meta_op check = {.kind = BK_OP_CHECK,
+	    .path = path,
+	    .version = BK_ANY_VERSION};
+	enum bk_status status;
+
+	(void)bk_ledger_path(tree, s->ledger_id, path);
+	if ((status = bk_node_multi(tree->meta, &check, 1, NULL)) == BK_OK)
+		return (read_ledger(s));
+	return (status == BK_ENONODE ? BK_ENOLEDGER : status);
+}
+
+static void
+look_up(void *arg)
+{
+	struct slot *s = arg;
+	struct ledger_names *n = s->names;
+	enum bk_status status;
+
+	if (bk_fiber_cancelled())
+		return;
+	bk_meta_sync(n->tree->meta, n->tree->root, bk_meta_ignore, NULL);
+	if ((status = read_ledger(s)) == BK_ENOLEDGER)
+		status = read_after_transaction(s);
 	if (status == BK_ECANCELED)
 		return;
-	if (bk_response_lost(status) || status == BK_ENOMEM)
-		status = BK_ETOOMANY;
-	else if (status != BK_OK)
+	if (status == BK_EBADMETA || status == BK_EINVAL)
 		status = BK_EUA;
+	else if (status != BK_OK && status != BK_ENOLEDGER)
+		status = BK_ETOOMANY;
 	s->status = status;
 	s->state = RESOLVED;
 	n->known(n->arg);
@@ -151,6 +180,7 @@ start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id,
 	s->is_watched = watches;
 	s->has_changed = false;
 	s->ledger_id = ledger_id;
+	s->began = bk_clock_now();
 	s->names = n;
 	s->len = 0;
 	s->status = BK_ETOOMANY;
@@ -160,13 +190,22 @@ start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id,
 	    EMPTY;
 }
 
+/* Return whether the ledger may have been created between the lookup and the request. */
+static bool
+predates(const struct slot *s, int64_t arrival)
+{
+	return (s->status == BK_ENOLEDGER && s->began < arrival);
+}
+
 enum bk_status
-ledger_name(struct ledger_names *n, int64_t ledger_id, struct bk_bytes *name)
+ledger_name(struct ledger_names *n, int64_t ledger_id, int64_t arrival,
+    struct bk_bytes *name)
 {
 	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
 
 	if (s->state == EMPTY ||
-	    (s->state == RESOLVED && s->ledger_id != ledger_id))
+	    (s->state == RESOLVED &&
+		(s->ledger_id != ledger_id || predates(s, arrival))))
 		start_lookup(n, s, ledger_id, false);
 	if (s->state == PENDING)
 		return (BK_ECANCELED);
@@ -175,12 +214,12 @@ ledger_name(struct ledger_names *n, int64_t ledger_id, struct bk_bytes *name)
 }
 
 enum bk_status
-ledger_rules(struct ledger_names *n, int64_t ledger_id,
+ledger_rules(struct ledger_names *n, int64_t ledger_id, int64_t arrival,
     const struct append_rules **rules)
 {
 	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
 	struct bk_bytes name;
-	enum bk_status status = ledger_name(n, ledger_id, &name);
+	enum bk_status status = ledger_name(n, ledger_id, arrival, &name);
 
 	if (status != BK_OK)
 		return (status);

@@ -21,17 +21,18 @@ struct ledger_names *ledger_names_new(const struct bk_tree *tree,
 void ledger_names_free(struct ledger_names *n);
 
 /*
- * Get the name of the log to which a ledger belongs. *name is valid until the
- * next call. The result is:
+ * Get the name of the log to which a ledger belongs, for a request that arrived
+ * at the time `arrival`. *name is valid until the next call. The result is:
  *
  * - BK_OK; the name is empty if the ledger belongs to no named log
  * - BK_ECANCELED if the lookup is in progress; retry after each known()
  *   callback
- * - BK_EUA if the ledger does not exist
+ * - BK_ENOLEDGER if the ledger did not exist at some time since the arrival
+ * - BK_EUA if its id or its metadata is invalid
  * - BK_ETOOMANY if the lookup failed and may be retried later
  */
 enum bk_status ledger_name(struct ledger_names *n, int64_t ledger_id,
-    struct bk_bytes *name);
+    int64_t arrival, struct bk_bytes *name);
 /*
  * Get the rules for adds to a ledger by a peer that may only append. The ledger's metadata
  * is watched until it is closed. *rules is valid until the next call of either function.
@@ -39,6 +40,6 @@ enum bk_status ledger_name(struct ledger_names *n, int64_t ledger_id,
  */
 struct append_rules;
 enum bk_status ledger_rules(struct ledger_names *n, int64_t ledger_id,
-    const struct append_rules **rules);
+    int64_t arrival, const struct append_rules **rules);
 
 #endif

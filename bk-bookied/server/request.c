@@ -145,7 +145,8 @@ find_append_rules(struct client *c, const struct bk_request *req)
 
 	if (req->op == BK_OP_FORCE || !bk_server_conn_is_append_only(&c->peer))
 		return (BK_OK);
-	status = ledger_rules(c->server->names, req->ledger_id, &c->rules);
+	status = ledger_rules(c->server->names, req->ledger_id,
+	    client_arrival(c), &c->rules);
 	if (status == BK_OK &&
 	    !bk_bytes_equal(req->master_key,
 		(struct bk_bytes){c->rules->master_key, BK_KEY_SIZE}))
@@ -174,6 +175,9 @@ check_permission(struct client *c, const struct bk_request *req,
 	c->rules = NULL;
 	if (status == BK_OK && writes)
 		status = find_append_rules(c, req);
+	/* The writer has lost a ledger that was deleted. */
+	if (status == BK_ENOLEDGER && (op->flags & FOR_WRITERS) != 0)
+		return (BK_EFENCED);
 	return (status);
 }
 

@@ -2,5 +2,5 @@
 # A right with a pattern does not cover a ledger without metadata.
 # test: t/unit/bookie/server/ledger_name.c
 # case: the absence of a ledger is not cached
-# expect: a nonexistent ledger is EUA
-/^look_up(/,/^}/s/status = BK_EUA/status = BK_OK/
+# expect: a nonexistent ledger is ENOLEDGER
+/^read_after_transaction(/,/^}/s/? BK_ENOLEDGER/? BK_OK/

@@ -128,3 +128,12 @@ load rules
 	closes EACCESS 1000000
 	has_lines '1 2 3 a b c'
 }
+
+@test "a deleted ledger is neither served nor reported as a missing right" {
+	two_machines
+	bk-ledger delete -y app.db
+	stop b1
+	start_bookie b1
+	answers ENOLEDGER "load $closed" "read $b1 $db_ledger - 0"
+	answers EFENCED "load $closed" "add $b1 $db_ledger r -1 0 $now x"
+}

@@ -1,5 +1,6 @@
 /* ledger_name.c - tests the bookie's lookup and caching of ledger names. */
 #include "bk-bookied/server/ledger_name.h"
+#include "base/os/clock.h"
 #include "meta/chain/chain.h"
 #include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"
@@ -8,27 +9,28 @@
 
 static struct fixture f;
 static struct ledger_names *names;
-static int64_t wanted;
+static int64_t wanted, arrival;
 static enum bk_status told; /* Status of the last lookup. */
 static char name[BK_NAME_MAX + 1];
-
-static enum bk_status
-look_up(int64_t ledger_id)
-{
-	struct bk_bytes n = {NULL, 0};
-
-	wanted = ledger_id;
-	told = ledger_name(names, ledger_id, &n);
-	(void)snprintf(name, sizeof(name), "%.*s", (int)n.len,
-	    n.len > 0 ? (const char *)n.data : "");
-	return (told);
-}
 
 static void
 known(void *arg)
 {
+	struct bk_bytes n = {NULL, 0};
+
 	(void)arg;
-	(void)look_up(wanted);
+	told = ledger_name(names, wanted, arrival, &n);
+	(void)snprintf(name, sizeof(name), "%.*s", (int)n.len,
+	    n.len > 0 ? (const char *)n.data : "");
+}
+
+static enum bk_status
+look_up(int64_t ledger_id)
+{
+	wanted = ledger_id;
+	arrival = bk_clock_now();
+	known(NULL);
+	return (told);
 }
 
 /* Look up a ledger's name, and wait for the final status. */
@@ -54,10 +56,77 @@ make(int64_t ledger_id, const char *of)
 	bk_ledger_meta_fini(&m);
 }
 
+/* Like a lagging ZooKeeper leader, hide every node until a transaction has run. */
+static struct mem_plan
+lag(void *has_caught_up, const struct mem_call *call)
+{
+	bool *is_current = has_caught_up;
+
+	*is_current |= strcmp(call->op, "multi") == 0;
+	if (strcmp(call->op, "get") == 0 && !*is_current)
+		return ((struct mem_plan){.refuse = BK_ENONODE});
+	return ((struct mem_plan){0});
+}
+
+static void
+test_lagging_store(void)
+{
+	bool has_caught_up = false;
+
+	tap_case("a ledger is found although the store lags after a sync");
+	make(6, "new");
+	mem_store_plan(f.store, lag, &has_caught_up);
+	is_int(learn(6), BK_OK, "the lagging store yields the ledger");
+	is_str(name, "new", "the ledger has its name");
+	mem_store_plan(f.store, NULL, NULL);
+}
+
+static void
+test_earlier_lookup(void)
+{
+	struct fixture_loss slow = {"multi", "/L", 1,
+	    {.response_delay = BK_SECOND}};
+	struct bk_meta *bookie = f.tree.meta;
+
+	tap_case("a request does not take the absence from an earlier lookup");
+	fixture_lose(&f, &slow);
+	is_int(look_up(7), BK_ECANCELED, "an early request starts a lookup");
+	mem_store_run_for(f.store, BK_SECOND / 2);
+	f.tree.meta = mem_client_new(f.store, NULL, NULL);
+	make(7, "raced");
+	bk_meta_close(f.tree.meta);
+	f.tree.meta = bookie;
+	is_int(look_up(7), BK_ECANCELED, "a later request joins it");
+	mem_store_run(f.store);
+	is_int(told, BK_OK, "the later request finds the ledger");
+	fixture_lose(&f, NULL);
+}
+
+static void
+test_failures(void)
+{
+	static const enum bk_status errors[] = {BK_ESTORE, BK_ESESSION,
+	    BK_ETIMEOUT, BK_ETOOBIG, BK_EACCESS};
+	struct fixture_loss check = {"multi", "/L", 1, {.refuse = BK_ESTORE}};
+
+	tap_case("a failed lookup is retried");
+	make(4, "late");
+	for (size_t i = 0; i < sizeof(errors) / sizeof(*errors); i++) {
+		struct fixture_loss away = {"get", "/L", 1,
+		    {.refuse = errors[i]}};
+
+		fixture_lose(&f, &away);
+		is_int(learn(4), BK_ETOOMANY, "a failed read is ETOOMANY");
+	}
+	fixture_lose(&f, &check);
+	is_int(learn(8), BK_ETOOMANY, "an unconfirmed absence is ETOOMANY");
+	fixture_lose(&f, NULL);
+	is_int(learn(4), BK_OK, "the next lookup succeeds");
+}
+
 int
 main(void)
 {
-	struct fixture_loss away = {"get", "/L", 1, {.refuse = BK_ESESSION}};
 	struct fixture_loss sync = {"sync", "/", 1, {.fate = MEM_DO}};
 
 	fixture_init(&f);
@@ -73,19 +142,15 @@ main(void)
 	is_str(name, "", "an unnamed ledger has an empty name");
 
 	tap_case("the absence of a ledger is not cached");
-	is_int(learn(3), BK_EUA, "a nonexistent ledger is EUA");
+	is_int(learn(3), BK_ENOLEDGER, "a nonexistent ledger is ENOLEDGER");
 	make(3, "news");
 	is_int(learn(3), BK_OK, "the lookup succeeds once the ledger exists");
 	is_str(name, "news", "the new ledger's name is returned");
 	is_int(learn(-1), BK_EUA, "a negative ledger id is EUA");
 
-	tap_case("a failed lookup is retried");
-	make(4, "late");
-	fixture_lose(&f, &away);
-	is_int(learn(4), BK_ETOOMANY,
-	    "an unreachable metadata store is ETOOMANY");
-	fixture_lose(&f, NULL);
-	is_int(learn(4), BK_OK, "the next lookup succeeds");
+	test_lagging_store();
+	test_earlier_lookup();
+	test_failures();
 
 	tap_case("a lookup syncs with the metadata store");
 	make(5, "fresh");
