@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* If there is a list, the store is asked this often, to notice an outage. */
+/* The store is asked this often, to notice an outage. */
 #define CHECK_INTERVAL BK_SECOND
 /* The list counts as current for this long after the store's last response. */
 #define CURRENT_FOR (3 * BK_SECOND)
@@ -37,8 +37,9 @@ struct bk_admission {
 	int64_t checked_at;
 	bool is_gate;
 	bool is_watching;
-	bool is_unused; /* The metadata store has no list. */
-	bool is_stale;  /* `list` has revocations that are not fully handled. */
+	bool has_changed; /* The watch has fired since `checked_at`. */
+	bool is_unused;   /* The metadata store has no list. */
+	bool is_stale; /* `list` has revocations that are not fully handled. */
 };
 
 /* The functions below are the callbacks of the key source. */
@@ -55,6 +56,13 @@ was_checked_within(const struct bk_admission *a, int64_t ns)
 {
 	return (a->checked_at != 0 &&
 	    bk_meta_now(a->tree.meta) - a->checked_at < ns);
+}
+
+/* An embedded store cannot be cut off, so the watch reports the creation of the list. */
+static bool
+needs_checks(const struct bk_admission *a)
+{
+	return (!a->is_unused || a->tree.meta->dir == NULL);
 }
 
 static const struct bk_peer_line *
@@ -83,11 +91,12 @@ static enum bk_absence
 why_absent(void *arg, const uint8_t *key)
 {
 	const struct bk_admission *a = arg;
-	bool is_current = was_checked_within(a, CURRENT_FOR);
+	bool is_current =
+	    !needs_checks(a) || was_checked_within(a, CURRENT_FOR);
 
 	if (bk_admitted_is_revoked(&a->list, key))
 		return (BK_KEY_REVOKED);
-	if (!is_current && !a->is_unused)
+	if (!is_current || a->has_changed)
 		return (BK_KEY_UNDECIDED);
 	return (
 	    a->is_unused && !a->is_gate ? BK_KEY_UNKNOWN : BK_KEY_UNADMITTED);
@@ -191,7 +200,15 @@ on_watch(void *arg, enum bk_watch_event event, const char *path)
 	(void)event;
 	(void)path;
 	a->is_watching = false;
+	a->has_changed = true;
 	bk_event_signal(&a->wakeup);
+}
+
+static void
+note_checked(struct bk_admission *a)
+{
+	a->checked_at = bk_meta_now(a->tree.meta);
+	a->has_changed = !a->is_watching;
 }
 
 /* Create the empty confirmation. This precedes the reading of the list, so a command
@@ -264,7 +281,7 @@ adopt(struct bk_admission *a)
 	bk_admitted_fini(&a->list);
 	a->list = fresh;
 	a->is_stale = false;
-	a->checked_at = bk_meta_now(a->tree.meta);
+	note_checked(a);
 	if ((status = enforce(a)) != BK_OK)
 		return (status);
 	if (a->list.nrevoked > nrevoked || a->list.nkeys > nkeys) {
@@ -283,7 +300,7 @@ forget_keys(struct bk_admission *a)
 	enum bk_status status;
 
 	a->session = 0;
-	a->checked_at = bk_meta_now(a->tree.meta);
+	note_checked(a);
 	if (a->list.nkeys == 0)
 		return (BK_OK);
 	if ((status = bk_admitted_take_revocations(&rest, &a->list)) != BK_OK) {
@@ -310,8 +327,10 @@ check(struct bk_admission *a)
 		return (status);
 	}
 	a->is_unused = !exists && a->list.nkeys + a->list.nrevoked == 0;
-	if (a->is_unused)
+	if (a->is_unused) {
+		note_checked(a);
 		return (BK_OK);
+	}
 	if (exists)
 		a->seen_in = bk_meta_session(a->tree.meta);
 	else if (a->seen_in != 0 && a->seen_in == bk_meta_session(a->tree.meta))
@@ -319,7 +338,7 @@ check(struct bk_admission *a)
 	if (exists && !is_announced(a)) {
 		announced = announce(a);
 	} else if (exists && stat.modified_zxid == a->zxid && !a->is_stale) {
-		a->checked_at = bk_meta_now(a->tree.meta);
+		note_checked(a);
 		return (BK_OK);
 	}
 	/* A store that refuses writes must not keep the list from being enforced. */
@@ -352,8 +371,8 @@ follow(void *arg)
 			    bk_status_text(status));
 		reported = status;
 		status = bk_event_wait(env, &a->wakeup,
-		    status == BK_OK && a->is_unused ? BK_FOREVER :
-						      CHECK_INTERVAL);
+		    status == BK_OK && !needs_checks(a) ? BK_FOREVER :
+							  CHECK_INTERVAL);
 		if (status != BK_ECANCELED)
 			status = check(a);
 	}

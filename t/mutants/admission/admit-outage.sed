@@ -3,4 +3,4 @@
 # test: t/system/bk-add/admitted.bats
 # case: a bookie without its gate keeps the list, and lets an unknown key retry
 # expect: is_undecided
-s/if (!is_current && !a->is_unused)/if (!is_current \&\& false)/
+s/if (!is_current || a->has_changed)/if (!is_current \&\& false)/

@@ -248,3 +248,25 @@ add_line() {
 		run -1 grep -E '^(RestartPrevent|Success)ExitStatus=.*(78|CONFIG)' "$name"
 	done
 }
+
+# The bookie b2 reaches the metadata through the gate, and the clients open the store itself.
+# bats test_tags=quick
+@test "the first admitted machine may retry at a bookie that has lost its gate" {
+	new_gated_cluster
+	start_bookie b2 --cluster "bk://127.0.0.1:${port[gate]}"
+	bk-add -E 2 -W 2 -A 2 -m 1 app.web
+	key=$(new_machine web)
+	read_b2() {
+		bk-read --key-file web.key --bookie "127.0.0.1:${port[b2]}" app.web
+	}
+	is_undecided() {
+		run read_b2
+		[[ $status != @(0|77) ]] && grep -q 'not current' b2.log
+	}
+	run -77 read_b2
+	suspend_process gate
+	bk-ledger admit web "$key"
+	wait_until 60 is_undecided
+	kill -CONT "${pid[gate]}"
+	wait_until 60 read_b2
+}
