@@ -9,6 +9,7 @@
 
 #include "env/log_ratelimit.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -70,6 +71,18 @@ check_order(struct order *o, const struct bk_batch_entry *e)
 	return (BK_OK);
 }
 
+/* Accept the rest of the run whose first new entry has passed, and return the entry after
+ * it. The entries of a run have consecutive ids, and share their LAC and time. */
+static const struct bk_batch_entry *
+skip_run(struct order *o, struct bk_batch_reader *batch)
+{
+	assert(o->last_entry == batch->entry.header.entry_id);
+	o->last_entry += (int64_t)batch->run_left;
+	return (o->last_entry < batch->header.last ?
+		bk_batch_seek(batch, o->last_entry + 1) :
+		NULL);
+}
+
 static enum bk_status
 check_entries(struct store *s, const struct store_add *add, struct order *o)
 {
@@ -77,7 +90,7 @@ check_entries(struct store *s, const struct store_add *add, struct order *o)
 	struct bk_batch_entry e = {.time_ms = add->time_ms};
 	struct bk_batch_reader batch = s->added;
 	const struct bk_batch_entry *next;
-	enum bk_status status = BK_OK;
+	enum bk_status status;
 
 	if (!add->is_batch) {
 		if (bk_entry_verify(digester, add->entry,
@@ -86,7 +99,11 @@ check_entries(struct store *s, const struct store_add *add, struct order *o)
 			return (BK_EBADREQ);
 		return (check_order(o, &e));
 	}
-	while (status == BK_OK && (next = bk_batch_next(&batch)) != NULL) {
+	if (batch.header.last >= ENTRY_ID_LIMIT)
+		return (BK_EBADREQ);
+	for (next = bk_batch_next(&batch); next != NULL;) {
+		bool is_new = next->header.entry_id > o->last_entry;
+
 		/* Copying every entry would slow down bulk writing. */
 		if (next->digest != (int)digester->type) {
 			e = *next;
@@ -95,9 +112,12 @@ check_entries(struct store *s, const struct store_add *add, struct order *o)
 				return (BK_EBADREQ);
 			next = &e;
 		}
-		status = check_order(o, next);
+		if ((status = check_order(o, next)) != BK_OK)
+			return (status);
+		next = is_new && next != &e ? skip_run(o, &batch) :
+					      bk_batch_next(&batch);
 	}
-	return (status);
+	return (BK_OK);
 }
 
 static enum bk_status

@@ -706,6 +706,48 @@ test_replaced_large(void)
 	}
 }
 
+/* Add entries `first` to `last` as a peer that may only append. They form one run with the
+ * time `early_ms`, and from the id `split` on another with `late_ms`. */
+static enum bk_status
+append_runs(int64_t first, int64_t split, int64_t last, int64_t early_ms,
+    int64_t late_ms)
+{
+	struct append_rules rules = {.gets_every_entry = true};
+	struct bk_batch_builder b = {0};
+	struct bk_buf out = {0};
+
+	need(bk_digester_init(&rules.digester, BK_DIGEST_CRC32C, "", 0) == 0);
+	for (int64_t id = first; id <= last; id++) {
+		struct bk_batch_entry e = {.header = {1, id, -1, id + 1},
+		    .payload = bk_text_bytes("x"),
+		    .time_ms = id < split ? early_ms : late_ms,
+		    .digest = BK_DIGEST_CRC32C};
+
+		need(bk_batch_add(&b, &e) == 0);
+	}
+	need(bk_batch_finish(&b, NULL, &out) == 0);
+	bk_batch_builder_fini(&b);
+	return (submit(&(struct store_add){.rules = &rules,
+			   .is_batch = true,
+			   .entry_max = 1 << 20},
+	    &out));
+}
+
+static void
+test_appended_runs(void)
+{
+	tap_case("each run of an appended batch must keep the order of times");
+	is_int(append_runs(0, 5, 9, 100, 200), BK_OK,
+	    "ascending runs are stored");
+	is_int(append_runs(10, 15, 19, 300, 299), BK_EBADREQ,
+	    "an older second run is refused");
+	is_int(append_runs(9, 15, 19, 100, 300), BK_EBADREQ,
+	    "an old run that begins with a stored entry is refused");
+	is_int(append_runs(5, 15, 19, 200, 300), BK_OK,
+	    "a partly repeated run is stored");
+	is_str(st_list(&f, 1), "0-19", "all entries are listed");
+}
+
 int
 main(void)
 {
@@ -724,6 +766,7 @@ main(void)
 	run(test_many_slow_writers);
 	run(test_no_compression);
 	run(test_mixed_ledgers);
+	run(test_appended_runs);
 	bk_zstd_fini(&zstd);
 	return (tap_done());
 }
