@@ -149,16 +149,29 @@ gate_client_update(struct gate_client *c)
 		    "the connections of this key hold too much data in the gate");
 }
 
-/* Read a node of the cluster's tree. A missing one gives an empty result. */
-static enum bk_status
-read_node(const struct bk_tree *tree, const char *suffix, struct bk_node *node)
-{
-	char path[BK_PATH_MAX + 1];
-	enum bk_status status;
+enum { INSTANCE, COOKIES, LOADING, WELCOME_NODES };
 
-	bk_tree_path(tree, path, "%s", suffix);
-	status = bk_node_get(tree->meta, path, BK_NO_WATCH, node);
-	return (status == BK_ENONODE ? BK_OK : status);
+/* Read the nodes for a WELCOME in one round trip. A missing one gives an empty result. */
+static enum bk_status
+read_nodes(const struct bk_tree *tree, struct bk_node nodes[WELCOME_NODES])
+{
+	static const char *const suffixes[] = {[INSTANCE] = "/INSTANCEID",
+	    [COOKIES] = "/cookies",
+	    [LOADING] = BK_META_LOADING};
+	struct bk_node_call *calls[WELCOME_NODES];
+	enum bk_status status, result = BK_OK;
+	char path[BK_PATH_MAX + 1];
+
+	for (size_t i = 0; i < WELCOME_NODES; i++) {
+		bk_tree_path(tree, path, "%s", suffixes[i]);
+		calls[i] =
+		    bk_node_begin_get(tree->meta, path, BK_NO_WATCH, &nodes[i]);
+	}
+	for (size_t i = 0; i < WELCOME_NODES; i++)
+		if ((status = bk_node_end(tree->meta, calls[i])) != BK_OK &&
+		    status != BK_ENONODE)
+			result = status;
+	return (result);
 }
 
 static enum bk_status
@@ -187,18 +200,16 @@ static void
 welcome(void *arg)
 {
 	struct gate_client *c = arg;
-	const struct bk_tree *tree = &c->tree;
 	const struct gate_defaults *defaults = gate_options_defaults();
-	struct bk_node instance = {0}, cookies = {0}, loading = {0};
+	struct bk_node nodes[WELCOME_NODES] = {0};
+	const struct bk_bytes *instance = &nodes[INSTANCE].data;
 	enum bk_status status;
 	char id[64];
 
-	if ((status = open_store(c)) == BK_OK &&
-	    (status = read_node(tree, "/INSTANCEID", &instance)) == BK_OK &&
-	    (status = read_node(tree, "/cookies", &cookies)) == BK_OK)
-		status = read_node(tree, BK_META_LOADING, &loading);
-	(void)snprintf(id, sizeof(id), "%.*s", (int)instance.data.len,
-	    instance.data.len > 0 ? (const char *)instance.data.data : "");
+	if ((status = open_store(c)) == BK_OK)
+		status = read_nodes(&c->tree, nodes);
+	(void)snprintf(id, sizeof(id), "%.*s", (int)instance->len,
+	    instance->len > 0 ? (const char *)instance->data : "");
 	if (status == BK_OK)
 		gate_client_send(c,
 		    &(struct bk_gate_frame){.type = BK_GATE_WELCOME,
@@ -208,10 +219,10 @@ welcome(void *arg)
 			.session = c->session->id,
 			.instance = id,
 			.is_embedded = c->gate->is_embedded,
-			.is_loading = loading.stat.owner != 0,
+			.is_loading = nodes[LOADING].stat.owner != 0,
 			.is_append_only =
 			    bk_server_conn_is_append_only(&c->peer),
-			.nbookies = cookies.stat.nchildren,
+			.nbookies = nodes[COOKIES].stat.nchildren,
 			.keep_time = defaults->keep_time,
 			.keep_size = defaults->keep_size,
 			.ensemble = defaults->ensemble,
@@ -220,9 +231,8 @@ welcome(void *arg)
 			.servers = c->gate->options->servers});
 	else
 		gate_client_dismiss(c, status);
-	bk_node_fini(&instance);
-	bk_node_fini(&cookies);
-	bk_node_fini(&loading);
+	for (size_t i = 0; i < WELCOME_NODES; i++)
+		bk_node_fini(&nodes[i]);
 	c->is_busy = false;
 	if (!c->is_closed)
 		gate_client_update(c);
@@ -310,6 +320,14 @@ handle(struct gate_client *c, struct bk_gate_frame *f, struct bk_bytes bytes)
 	return (true);
 }
 
+/* The gate does not know the rights of an admitted key while its list is out of date. */
+static bool
+has_unknown_rights(struct gate_client *c)
+{
+	return (!bk_server_conn_has_all_rights(&c->peer) &&
+	    bk_server_conn_peer(&c->peer) == NULL);
+}
+
 static bool
 on_frame(void *arg, uint8_t *payload, size_t len)
 {
@@ -318,6 +336,8 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct bk_gate_frame f;
 	enum bk_status status;
 
+	if (has_unknown_rights(c))
+		gate_client_close(c);
 	if (c->is_closed)
 		return (false);
 	status = bk_gate_decode(bytes, &f);

@@ -2,8 +2,8 @@
  * access.c - finds the log to which a node belongs, and checks the peer's rights for it.
  *
  * A chain does not record its name. A client looks the name up first, so the gate
- * learns it from that response. After a reconnection, it searches the names that the peer
- * may see. A refusal names only a log that the peer has named or may see.
+ * learns it from that response. After a reconnection, it tries the name in the chain's last
+ * ledger, and then all that the peer may see. A refusal names only a log that the peer has named or may see.
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
@@ -133,35 +133,57 @@ rules_trim_logs(struct rules_peer *peer)
 }
 
 static enum bk_status
+look_up_log(struct check *k, const char *name)
+{
+	int64_t id;
+	enum bk_status status = bk_named_log_lookup(k->tree, name, &id);
+
+	if (status == BK_OK)
+		rules_learn_log(k->peer, id, name);
+	return (status == BK_ENONODE || status == BK_EBADMETA ? BK_OK : status);
+}
+
+/* After a restart of the gate, a listing for each machine would stall all of them. Errors
+ * are left to that listing. */
+static void
+learn_log_of_ledger(struct check *k, int64_t ledger_id)
+{
+	char log[BK_NAME_MAX + 1] = "";
+	struct bk_ledger_meta m;
+	struct bk_bytes name;
+
+	if (bk_ledger_read(k->tree, ledger_id, BK_NO_WATCH, &m, NULL) ==
+		BK_OK &&
+	    (name = bk_ledger_log_name(&m)).len > 0)
+		memcpy(log, name.data, name.len);
+	bk_ledger_meta_fini(&m);
+	if (*log != '\0' && rules_may_see(k->peer, log))
+		(void)look_up_log(k, log);
+}
+
+static enum bk_status
 learn_visible_logs(struct check *k)
 {
 	struct bk_node names;
 	enum bk_status status = bk_tree_list(k->tree, "-bk/names", &names);
-	int64_t id;
 
 	k->peer->nvisible = 0;
 	for (size_t i = 0; status == BK_OK && i < names.nchildren; i++) {
 		if (!rules_may_see(k->peer, names.children[i]))
 			continue;
 		k->peer->nvisible++;
-		status = bk_named_log_lookup(k->tree, names.children[i], &id);
-		if (status == BK_OK)
-			rules_learn_log(k->peer, id, names.children[i]);
-		else if (status == BK_ENONODE || status == BK_EBADMETA)
-			status = BK_OK;
+		status = look_up_log(k, names.children[i]);
 	}
 	bk_node_fini(&names);
 	return (status);
 }
 
 static enum bk_status
-need_live_chain(struct check *k, int64_t chain_id)
+need_live_chain(struct check *k, int64_t chain_id, struct bk_chain_snapshot *at)
 {
-	struct bk_chain_snapshot at;
-	enum bk_status status =
-	    bk_chain_read(k->tree, chain_id, BK_NO_WATCH, &at);
+	enum bk_status status = bk_chain_open(k->tree, chain_id, at);
 
-	return (status == BK_OK && at.chain.state == BK_CHAIN_DELETED ?
+	return (status == BK_OK && at->chain.state == BK_CHAIN_DELETED ?
 		BK_ENONODE :
 		status);
 }
@@ -170,15 +192,20 @@ need_live_chain(struct check *k, int64_t chain_id)
 static enum bk_status
 learn_chain(struct check *k, int64_t chain_id)
 {
-	enum bk_status status = need_live_chain(k, chain_id);
+	struct bk_chain_snapshot at;
+	enum bk_status status = need_live_chain(k, chain_id, &at);
 
 	if (status != BK_OK && status != BK_EBADMETA)
 		return (status);
+	if (status == BK_OK && bk_chain_last_ledger(&at) >= 0)
+		learn_log_of_ledger(k, bk_chain_last_ledger(&at));
+	if (rules_known_log(k->peer, chain_id) != NULL)
+		return (BK_OK);
 	if ((status = learn_visible_logs(k)) != BK_OK ||
 	    rules_known_log(k->peer, chain_id) != NULL)
 		return (status);
 	/* The log may have been deleted during the search. */
-	return (need_live_chain(k, chain_id));
+	return (need_live_chain(k, chain_id, &at));
 }
 
 enum bk_status

@@ -82,6 +82,30 @@ start_link() {
 	[[ $stderr != *'metadata store'* ]]
 }
 
+listings() {
+	ask_zookeeper mntr | awk '/get_children_cache_(hits|misses)/ { n += $2 } END { print n }'
+}
+
+# listings_for COMMAND: prints how many listings 20 connections with that command cause.
+listings_for() {
+	local before
+	before=$(listings)
+	for _ in {1..20}; do answers OK "$1" || return; done
+	echo $(($(listings) - before))
+}
+
+@test "a new connection finds its log without a listing of all names" {
+	load rules
+	start_zookeeper
+	new_zookeeper_gates
+	port[gate]=${port[g1]}
+	admit_machine web
+	on web bk-add -E 1 -W 1 -A 1 -m 1 app.web
+	names=$(listings_for 'list -bk/names')
+	chain=$(listings_for "get -bk/chains/$(chain_of app.web)")
+	((chain < names - 10)) || fail "$chain listings for a chain, and $names for the names"
+}
+
 @test "the server's key administers a protected cluster, and the gate follows" {
 	start_zookeeper
 	(umask 077 && echo bk:secret >auth)
