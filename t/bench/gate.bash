@@ -7,7 +7,9 @@ gate_machines=1000
 beside_bookie=()
 
 start_gate() {
-	mkdir -p "$dir/gate"
+	# An earlier gate's files would pass for this one's, which SIGUSR1 kills until it is ready.
+	rm -rf "$dir/gate"
+	mkdir "$dir/gate"
 	"${beside_bookie[@]}" "$bin/bk-gate" --listen "127.0.0.1:$gate_port" --ports-file "$dir/gate/ports" \
 	    --cluster "$gate_store" --ready-fd 5 5>"$dir/gate/ready" >"$dir/gate/log" 2>&1 &
 	await_ready gate
