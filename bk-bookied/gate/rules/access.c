@@ -3,7 +3,8 @@
  *
  * A chain does not record its name. A client looks the name up first, so the gate
  * learns it from that response. After a reconnection, it tries the name in the chain's last
- * ledger, and then all that the peer may see. A refusal names only a log that the peer has named or may see.
+ * ledger, and then all that the peer may see. A refusal names only a log that the peer has
+ * named or may see.
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
