@@ -96,10 +96,15 @@ on_advanced(void *arg)
 	bk_writer_close_step(w);
 }
 
+/* Once the close is running, all entries are acknowledged, and the metadata shows whether the
+ * writer was fenced. A slow bookie may have refused an add because of the close itself. */
 static void
 on_fatal(void *arg, enum bk_status status)
 {
-	bk_writer_fail(arg, status);
+	struct bk_writer *w = arg;
+
+	if (status != BK_EFENCED || !w->close_running)
+		bk_writer_fail(w, status);
 }
 
 static void

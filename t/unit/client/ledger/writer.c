@@ -2,6 +2,7 @@
  * writer.c - tests the ledger writer in a simulated cluster: acknowledgements,
  * striping, limits, fencing and closing.
  */
+#include "client/ledger/writer/writer_impl.h"
 #include "t/lib/fixtures/writer_world.h"
 
 #include <errno.h>
@@ -232,6 +233,74 @@ test_fenced_without_metadata(void)
 }
 
 static void
+ignore_response(void *arg, const struct bk_response *resp)
+{
+	(void)arg;
+	(void)resp;
+}
+
+/* Begin a close that cannot reach the metadata store, and let the slowest bookie refuse its
+ * adds meanwhile. A bookie does so to a key that may only append if it sees the close first. */
+static void
+refuse_adds_during_close(struct world *w)
+{
+	struct bk_request fence = {.op = BK_OP_READ,
+	    .version = 3,
+	    .flags = BK_REQ_FENCE | BK_REQ_KEY};
+	struct sim_bookie *slow;
+
+	begin(w, 3, 3, 3, 2);
+	w->p->client.outlasts_outages = true;
+	w->a.entries = 10;
+	sim_writer_start(&w->a);
+	(void)all_acked(w, MINUTE);
+	slow = w->c->bookies[sim_writer_member(&w->a, 0)];
+	fence.ledger_id = w->a.ledger_id;
+	fence.master_key = (struct bk_bytes){w->a.w->pipeline.key, BK_KEY_SIZE};
+	(void)w->p->env->ops->send(w->p->env, w->a.w->pipeline.members[0].peer,
+	    &fence, MINUTE, ignore_response, NULL);
+	sim_cluster_advance(w->c, 10 * BK_MS);
+	sim_bookie_pause(slow, sim_now(w->c->sim) + 200 * BK_MS);
+	mem_client_cut(w->p->tree.meta);
+	w->a.close = true;
+	sim_writer_more(&w->a, 20);
+	sim_cluster_advance(w->c, BK_SECOND);
+	ok(w->a.acked == 19 && sim_bookie_fenced(slow, w->a.ledger_id) &&
+		replica_count(w, 19) == 2,
+	    "only the slowest bookie has refused the last entries");
+}
+
+static void
+test_refusal_during_close(void)
+{
+	struct world w;
+
+	tap_case("a late refusal does not fail a close");
+	refuse_adds_during_close(&w);
+	mem_client_heal(w.p->tree.meta);
+	(void)sim_cluster_run(w.c, &w.a.ended, MINUTE);
+	ok(w.a.ended && !w.a.failed && w.a.close_status == BK_OK,
+	    "the close succeeds");
+	end(&w, "late refusal");
+}
+
+static void
+test_loss_during_close(void)
+{
+	char path[BK_PATH_MAX + 1];
+	struct world w;
+
+	tap_case("the metadata still fails a close after a late refusal");
+	refuse_adds_during_close(&w);
+	(void)bk_ledger_path(&w.p->tree, w.a.ledger_id, path);
+	mem_remove(w.c->store, path);
+	mem_client_heal(w.p->tree.meta);
+	(void)sim_cluster_run(w.c, &w.a.ended, MINUTE);
+	ok(w.a.ended && w.a.close_status != BK_OK, "the close fails");
+	end(&w, "lost during the close");
+}
+
+static void
 test_deleted(void)
 {
 	struct world w;
@@ -355,6 +424,8 @@ main(void)
 	test_stalled_bookie();
 	test_fenced();
 	test_fenced_without_metadata();
+	test_refusal_during_close();
+	test_loss_during_close();
 	test_deleted();
 	test_close_with_pending_adds();
 	test_lost_responses();
