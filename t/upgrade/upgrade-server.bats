@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The current bk-server runs the machines that earlier versions have set up, and finishes the
 # procedures that they have begun.
-# limit: 300 s
+# limit: 500 s
 # bats file_tags=root,release
 # suite: ops
 
@@ -9,6 +9,7 @@
 load ../lib/shell/common
 load ../lib/shell/examples
 load ../lib/shell/servers
+load ../lib/shell/conversion
 
 own_files() {
 	ssh one 'cksum /etc/bk/*-keys/* /var/lib/bk-cluster/config \
@@ -86,14 +87,56 @@ awaits_move() {
 	wait_until 60 advises_move
 }
 
-# for_each_sample PATTERN CHECK: runs the check on a new machine with each matching sample.
+# unpack ARCHIVE HOST
+unpack() {
+	zstd -dc "$1" >sample.tar
+	ssh "$2" tar x -C / <sample.tar
+}
+
+# The client was admitted as web7, and web2 is revoked.
+serves_alone() {
+	unpack "${archive%-server*}-client.tar.zst" client
+	etc_files one >before
+	ssh one 'systemctl start bk-server; bk-server wait; seq 101 110 | bk-add numbers'
+	ssh one bk-read numbers | cmp - <(seq 110)
+	ssh one timeout 120 hub-sub --wait -s reader --attach --drain news | cmp - <(seq 10)
+	[ "$(ssh one bk-server admit)" = $'web7\town' ]
+	run -77 add_as web2
+	ssh client 'bk-add -m 11 app.%h; bk-read app.web7' | cmp - <(seq 11)
+	etc_files one | diff before -
+	# Only the file in learnt-servers now has the server's address.
+	ssh client 'sed -i /one$/d /etc/hosts; bk-ledger list --names' | grep app.web7
+	ssh client 'rm /var/lib/bk-cluster/learnt-servers/*'
+	run ! ssh client bk-ledger list --names
+}
+
+# The conversion ends with the secrets that it has begun with.
+finishes_conversion() {
+	local secrets='grep . {users,writers}.key quorum.pem {quorum,super,zookeeper}.auth'
+	ssh one "cd /etc/bk/server-keys/next; $secrets" >before
+	ssh one 'cp -a /root/sample/exported /mnt; systemctl start bk-server; bk-server wait'
+	if [[ $archive = *-closed.* ]]; then
+		ssh one bk-server convert --finish
+	else
+		ssh one bk-server convert
+		[ "$(ssh one cat /etc/bk/server-keys/transport)" = send-tls ]
+		refuses 75 $'old keys:\n10.0.0.2\n' one bk-server convert --finish
+		ssh one bk-server convert --finish --force
+	fi
+	ssh one "cd /etc/bk/server-keys; $secrets" | diff before -
+	has_new_layout one
+	rejects_exported_keys one
+	ssh one bk-read numbers | cmp - <(seq 100)
+}
+
+# for_each_sample PATTERN CHECK [CLIENT]: runs the check on a new machine with each matching
+# sample, which is $archive.
 for_each_sample() {
 	local archive
 	for archive in "$top"/t/upgrade/servers/$1.tar.zst; do
 		echo "${archive##*/}"
-		boot one
-		zstd -dc "$archive" >sample.tar
-		ssh one tar x -C / <sample.tar
+		boot one "${@:3}"
+		unpack "$archive" one
 		"$2"
 		machines destroy
 	done
@@ -101,6 +144,15 @@ for_each_sample() {
 
 @test "the keys, settings, marks and data of each earlier server keep their meaning" {
 	for_each_sample '*' keeps_meaning
+}
+
+@test "a server without ZooKeeper and its admitted machine keep their data, keys and addresses" {
+	for_each_sample 'single/*-server' serves_alone client
+}
+
+@test "a conversion to gates continues from its records and its new keys" {
+	for_each_sample 'unfinished/*-conversion' finishes_conversion
+	for_each_sample 'unfinished/*-closed' finishes_conversion
 }
 
 @test "a server on which a rekey has only begun keeps working" {
