@@ -97,9 +97,9 @@ gate_trip_rows() {
 }
 
 add_gated() { as_web bk-add "$1.web" "$dir/large"; }
-add_direct() { one_copy bk-add "$1" "$dir/large"; }
+add_direct() { one_copy bk-add --cluster "$gate_store" "$1" "$dir/large"; }
 read_gated() { as_web bk-read "$1.web"; }
-read_direct() { "$bin/bk-read" "$1"; }
+read_direct() { "$bin/bk-read" --cluster "$gate_store" "$1"; }
 
 # bulk_row add|read DESCRIPTION: compares the medians of seven pairs. The sides take turns
 # to go first.
@@ -120,8 +120,8 @@ gate_bulk_rows() {
 		start_gated_server
 		admit_sender web "$gate_port"
 		million_lines "$dir/large"
-		bulk_row add "ms to write 108 MB"
-		bulk_row read "ms to read 108 MB"
+		bulk_row add "${behind}ms to write 108 MB"
+		bulk_row read "${behind}ms to read 108 MB"
 	done
 }
 
@@ -177,13 +177,12 @@ gate_fleet_rows() {
 measure_gate() {
 	local gate_port gate_pid gate_store bookie_port
 	# The prefix of the rows for which the gate serves ZooKeeper.
-	local behind=
+	local behind
 	local -x BK_CONFIG
-	gate_trip_rows
-	gate_bulk_rows
-	gate_fleet_rows
-	behind='zk: '
-	gate_trip_rows
-	gate_fleet_rows
+	for behind in '' 'zk: '; do
+		gate_trip_rows
+		gate_bulk_rows
+		gate_fleet_rows
+	done
 	reset_servers
 }

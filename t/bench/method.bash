@@ -124,7 +124,8 @@ print_method() {
 
 	"gate" uses one server and the keys of admitted machines. It counts round trips as
 	"round_trips" does. The reference for its transfers has the same encrypted bookie, and
-	opens the embedded store directly. Each of its 1,000 machines follows one file.
+	opens the metadata store directly. Each of its 1,000 machines follows one file. In the
+	rows with "zk:", that store is a newly started ZooKeeper, and otherwise the embedded one.
 
 	"one_line" counts round trips without a clock: a proxy withholds all responses until
 	the command sleeps. The log or topic exists, and the command finds it through ZooKeeper.
