@@ -8,7 +8,9 @@
 #include "daemon/settings/reload.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sysexits.h>
@@ -159,6 +161,20 @@ listen_at(struct daemon *d)
 				  status);
 }
 
+/* Cloned servers may have the same host name. The random part of the id keeps one gate from
+ * confirming a revocation for another. */
+static struct bk_admission *
+follow_admissions(struct gate *gate, struct bk_trust *trust)
+{
+	char host[256] = "", id[sizeof(host) + sizeof(" (12345678)")];
+
+	(void)gethostname(host, sizeof(host) - 1);
+	(void)snprintf(id, sizeof(id), "%s (%08" PRIx32 ")", host,
+	    randombytes_random());
+	return (bk_admission_follow(gate->store, GATE_ROOT, trust, "gate", id,
+	    getenv("STATE_DIRECTORY")));
+}
+
 static int
 serve(struct daemon *d)
 {
@@ -167,14 +183,10 @@ serve(struct daemon *d)
 	struct gate *gate = &d->gate;
 	struct bk_loop *loop = gate->loop;
 	struct bk_trust *trust;
-	char host[256] = "";
 
 	if (bk_trust_config_open(&trust) == -1)
 		return (EX_CONFIG);
-	(void)gethostname(host, sizeof(host) - 1);
-	d->admission = bk_admission_follow(gate->store, GATE_ROOT, trust,
-	    "gate", host, getenv("STATE_DIRECTORY"));
-	if (d->admission == NULL)
+	if ((d->admission = follow_admissions(gate, trust)) == NULL)
 		return (EX_OSERR);
 	for (size_t i = 0; i < NSIGNALS; i++)
 		if ((d->signals[i] = bk_signal_new(loop, signal_numbers[i],

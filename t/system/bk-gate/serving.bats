@@ -183,3 +183,18 @@ copies() {
 	[ "$output" = line ]
 	[[ $stderr != *'metadata store'* ]]
 }
+
+# t/system/bk-gate/zookeeper.bats shows what revoke does with two such gates.
+# bats test_tags=quick
+@test "gates whose hosts have the same name confirm the admitted keys separately" {
+	load rules
+	new_gated_cluster
+	admit_machine web
+	first=$(raw_as server 'list -bk/admitted')
+	stop gate KILL
+	start_gate
+	bk-ledger revoke web
+	second=$(raw_as server 'list -bk/admitted')
+	[[ $first = *gate* && $second = *gate* ]]
+	[ "$first" != "$second" ] || fail "both gates confirm as: $first"
+}

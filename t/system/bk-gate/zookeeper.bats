@@ -21,7 +21,7 @@ has_lines() {
 	[ "$(bk-read app.web 2>/dev/null)" = "$(seq "$1")" ]
 }
 
-# start_writer GATES: starts a writer of app.web that needs the metadata for each line.
+# start_writer GATES: starts a writer of app.web that creates a ledger after each line.
 start_writer() {
 	admit_machine web
 	mkfifo pipe
@@ -31,9 +31,12 @@ start_writer() {
 	writes_on
 }
 
+# The ledger for the first line may exist already, so only the second needs the metadata.
 writes_on() {
-	echo $((++lines)) >&7
-	wait_until 120 has_lines "$lines"
+	for _ in 1 2; do
+		echo $((++lines)) >&7
+		wait_until 120 has_lines "$lines" || return
+	done
 }
 
 kept_session() {
@@ -60,6 +63,21 @@ start_link() {
 	kill -KILL "${pid[g2]}"
 	writes_on
 	kept_session
+}
+
+@test "revoke waits for each of two gates whose hosts have the same name" {
+	start_zookeeper
+	new_zookeeper_gates 2
+	admit_machine web
+	suspend_process g2
+	run -75 bk-ledger revoke web
+	[[ $output = *"not confirmed by gate $HOSTNAME"* ]]
+	kill -CONT "${pid[g2]}"
+	wait_until 60 bk-ledger revoke web
+	stop g2
+	start_zookeeper_gate g2
+	await_gate g2
+	bk-ledger revoke web
 }
 
 @test "a new program skips a frozen gate" {
