@@ -85,7 +85,7 @@ const struct bk_setting bk_settings[] = {
     {"ledger-size", "32M", "hub-relay",
 	"size at which a shard's log starts a new ledger", BK_OPT_SIZE, 1024,
 	1024 * MIB},
-    {"listen", "3181; gate 3182; hub 4080", "bk-bookied bk-gate hub-relay",
+    {"listen", "3181; gate 3180; hub 4080", "bk-bookied bk-gate hub-relay",
 	"address on which a daemon accepts connections; may be repeated",
 	BK_OPT_LIST, 0, 0},
     {"log-time", "no", "bk-bookied bk-gate hub-relay",
