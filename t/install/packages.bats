@@ -120,7 +120,7 @@ packages() {
 	ln -s /lib/systemd/system/bk-add@.service "$fresh$link"
 	packages >before
 	run -1 inside sh -c 'dpkg -i /debs/*.deb'
-	[ "$(grep -c "^$link: .* enable bk-ship@app" <<<"$output")" = 5 ]
+	[ "$(grep -c "^$link: .* enable --now bk-ship@app" <<<"$output")" = 5 ]
 	run -100 inside sh -c 'apt-get -qy install /debs/*.deb'
 	packages | diff before -
 

@@ -39,6 +39,6 @@ memcheck() {
 	memcheck -p bk-bookied "$top/t/random/operator/run" 1 1
 }
 
-@test "bk-add uses no uninitialized memory in the shipping test" {
-	memcheck -p bk-add "$top/t/random/shipping/run" logrotate 1 3
+@test "bk-ship uses no uninitialized memory in the shipping test" {
+	memcheck -p bk-ship "$top/t/random/shipping/run" logrotate 1 3
 }

@@ -165,6 +165,7 @@ has_begun() {
 
 # bats test_tags=quick
 @test "the saved file and its name are synced" {
+	export ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 # LeakSanitizer fails under strace.
 	listen_ready
 	stop b1
 	echo line >"$udp"
