@@ -1,4 +1,10 @@
-/* Declares what musl 1.2.5 has but Debian 12's musl 1.2.3 lacks. */
+/* Makes Debian 12's musl 1.2.3 declare what musl 1.2.5 does. */
+
+/* Only <libgen.h> declares this function. */
+#define basename musl_basename
+#include <string.h>
+#undef basename
+
 #include <sys/stat.h>
 #include <sys/uio.h>
 

@@ -4,8 +4,6 @@
 
 #include "wire/hedwig/hedwig.h"
 
-#include <stdbool.h>
-
 /* The parts of a message. Zero the struct before its first use. */
 struct json_line {
 	bool ignores_due; /* set by the caller */

@@ -130,7 +130,7 @@ $(BUILD)/t/powerloss.so: t/sim/powerloss/shim.c t/sim/powerloss/log.h
 $(preloads): $(BUILD)/t/%.so: t/lib/%.c
 $(BUILD)/t/powerloss.so $(preloads):
 	@mkdir -p $(@D)
-	$(call step,CC) $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 -g $(warnings) \
+	$(call step,CC) $(CC) -std=c23 -D_GNU_SOURCE -I. -O2 -g $(warnings) \
 	    -Wno-pedantic -shared -fPIC -o $@ $(filter %.c,$^)
 
 $(helpers): $(BUILD)/t/%: $(BUILD)/obj/t/lib/%.o $(test_archives) $(libbk)
@@ -154,7 +154,7 @@ $(fuzz_traces): $(BUILD)/%.trace: $(BUILD)/obj/%.o \
 	$(call step,TRACE) $(LD) -r -t -t -o $@.o $< $(call archives_of,$*) >$@
 
 fuzz: $(fuzz_traces)
-	@$(MAKE) fuzzers BUILD=build/fuzz CC=clang CFLAGS='$(sanitize_cflags)' \
+	@$(MAKE) fuzzers BUILD=build/fuzz CC=clang-22 CFLAGS='$(sanitize_cflags)' \
 	    sanitize='$(fuzz_sanitize)' selected='$(patsubst %.o,\%/%.c, \
 	    $(sort $(shell grep -ho '[^/()]*\.o\>' $^)))'
 

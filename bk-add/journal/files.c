@@ -2,6 +2,7 @@
 #include "bk-add/journal/files.h"
 
 #include "base/array.h"
+#include "base/file/path.h"
 #include "bk-add/journal/boots.h"
 #include "bk-add/writer/fs/fs.h"
 #include "bk-add/writer/loss/loss.h"
@@ -24,7 +25,7 @@
 static bool
 is_private(const char *path)
 {
-	const char *name = basename(path);
+	const char *name = bk_base_name(path);
 	size_t len = strcspn(name, "@.");
 	char parent[PATH_MAX];
 	const struct dirent *e;
@@ -127,7 +128,7 @@ static bool
 is_current(const struct outline *o, size_t i)
 {
 	const struct outline_file *file = o->spans[i].file;
-	const char *name = basename(file->path);
+	const char *name = bk_base_name(file->path);
 
 	return ((i + 1 == o->nspans || o->spans[i + 1].file != file) &&
 	    !file->seen.is_archived && strchr(name, '@') == NULL &&

@@ -7,7 +7,6 @@
 #ifndef ADD_JOURNAL_OPERANDS_H
 #define ADD_JOURNAL_OPERANDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Arguments for journalctl. NULL follows the last one. */

@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 struct http_content {
 	const char *type;      /* The Content-Type, or NULL. */
 	struct bk_bytes start; /* The first bytes of the body; at least one. */

@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 /* The state of one connection. Zero the struct to initialize it. */
 struct syslog_nul {
 	uint8_t head[sizeof("<191>") - 1]; /* The start of the current line. */

@@ -6,7 +6,6 @@
 
 #include "meta/bookie/registry.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct identity {

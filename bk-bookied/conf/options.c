@@ -155,7 +155,7 @@ parse(struct options *o, struct bk_common *reloaded)
 	};
 	int first;
 
-	_Static_assert(sizeof(table) <= sizeof(opts), "more options");
+	static_assert(sizeof(table) <= sizeof(opts), "more options");
 	memcpy(opts, table, sizeof(table));
 	if (reloaded != NULL)
 		return (bk_reload_options(&program, argument_count, arguments,

@@ -7,7 +7,6 @@
 
 #include "daemon/start.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct options {

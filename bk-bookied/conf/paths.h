@@ -7,7 +7,6 @@
 #ifndef BOOKIE_PATHS_H
 #define BOOKIE_PATHS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct options;

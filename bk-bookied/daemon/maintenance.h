@@ -17,7 +17,6 @@
 #ifndef BOOKIE_MAINTENANCE_H
 #define BOOKIE_MAINTENANCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_admin_inbox;

@@ -7,7 +7,6 @@
 #include "loop/listen/listen.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <time.h>
 

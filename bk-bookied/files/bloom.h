@@ -6,7 +6,6 @@
 #ifndef BOOKIE_BLOOM_H
 #define BOOKIE_BLOOM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

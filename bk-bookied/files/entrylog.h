@@ -10,7 +10,6 @@
 #include "bk-bookied/files/extent.h"
 #include "bk-bookied/table/state.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

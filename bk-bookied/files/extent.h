@@ -13,7 +13,6 @@
 #include "bk-bookied/files/index_entry.h"
 #include "wire/bookie/batch.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 /* fileset.c - immutable sets of index files. */
 #include "bk-bookied/files/fileset.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 static struct fileset *

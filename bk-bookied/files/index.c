@@ -42,7 +42,7 @@ read_page(const struct index *ix, uint32_t number, enum index_kind kind,
 static int
 load_replaced(struct index *ix, uint32_t number)
 {
-	_Alignas(8) uint8_t page[INDEX_PAGE];
+	alignas(8) uint8_t page[INDEX_PAGE];
 	unsigned n;
 
 	if (read_page(ix, number, INDEX_REPLACED, true, page) == -1)
@@ -419,7 +419,7 @@ index_find(const struct index *ix, int64_t ledger_id, int64_t first,
     int64_t last, uint32_t min_log, bool may_wait, struct index_entries *found,
     struct index_damage *damage)
 {
-	_Alignas(8) uint8_t page[INDEX_PAGE];
+	alignas(8) uint8_t page[INDEX_PAGE];
 	ssize_t at, begin;
 
 	if (ix->high < min_log || ix->npage_keys == 0 ||

@@ -7,7 +7,6 @@
 
 #include "bk-bookied/files/damage.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #include "bk-bookied/files/fileset.h"
 #include "bk-bookied/files/loaded.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The parameters of a lookup, and the damage that it encountered. */

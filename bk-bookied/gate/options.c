@@ -102,7 +102,7 @@ program_for(struct gate_options *o)
 	    BK_OPT_END,
 	};
 
-	_Static_assert(sizeof(table) <= sizeof(opts),
+	static_assert(sizeof(table) <= sizeof(opts),
 	    "opts is too small for the table");
 	memcpy(opts, table, sizeof(table));
 	*o = defaults;

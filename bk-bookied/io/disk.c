@@ -207,7 +207,7 @@ disk_fill(int fd, uint64_t size, struct pace *pace, const atomic_bool *cancel)
 {
 	/* A const array of zeros would take space in the executable. This array
 	 * is not const, so it goes in the BSS. */
-	static _Alignas(DISK_BLOCK) uint8_t zeros[FILL_STEP];
+	alignas(DISK_BLOCK) static uint8_t zeros[FILL_STEP];
 	struct disk_call call = {.op = DISK_FILL, .fd = fd, .len = size};
 	uint64_t at;
 

@@ -5,7 +5,6 @@
 #ifndef BOOKIE_DISK_HINT_H
 #define BOOKIE_DISK_HINT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -7,7 +7,6 @@
 #define BOOKIE_FILENAMES_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FILENAME_SIZE 32

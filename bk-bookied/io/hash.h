@@ -8,7 +8,6 @@
 #ifndef BOOKIE_HASH_H
 #define BOOKIE_HASH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Return a SipHash of the data under a random per-process key. */

@@ -15,7 +15,6 @@
 #ifndef BOOKIE_MANIFEST_H
 #define BOOKIE_MANIFEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

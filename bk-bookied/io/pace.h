@@ -12,7 +12,6 @@
 #define BOOKIE_PACE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

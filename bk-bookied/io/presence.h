@@ -7,7 +7,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Return true if dir/name no longer names the file of `fd`, or if that file has

@@ -6,7 +6,6 @@
 #define BOOKIE_WINDOW_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

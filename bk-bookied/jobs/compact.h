@@ -19,7 +19,6 @@
 #include "bk-bookied/table/tombstones.h"
 #include "client/core/runs.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,8 +11,6 @@
 #include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
 
-#include <stdbool.h>
-
 struct merge {
 	/* The index files to merge, newest first. They must be adjacent in the
 	 * list of all index files. */

@@ -6,7 +6,6 @@
 #define BOOKIE_PAUSE_H
 
 #include <errno.h>
-#include <stdbool.h>
 
 #define PAUSE_EVERY 4096
 

@@ -10,8 +10,6 @@
 #include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
 
-#include <stdbool.h>
-
 /* The maximum number of ledger id ranges that one scrub_part() call reports as
  * affected by damage. */
 #define SCRUB_FOUND 64

@@ -9,8 +9,6 @@
 #include "bk-bookied/jobs/pause.h"
 #include "bk-bookied/table/tombstones.h"
 
-#include <stdbool.h>
-
 struct log_usage {
 	uint32_t number;
 	uint32_t extents; /* Number of live extents. */

@@ -99,7 +99,7 @@ journal_recent_sync_time(const struct journal *j)
 
 /* Functions that open and close the journal. */
 
-static _Thread_local char why_text[SEGMENT_WHY];
+static thread_local char why_text[SEGMENT_WHY];
 
 static enum bk_status
 startup_error(const struct journal *j)

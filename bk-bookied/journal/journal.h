@@ -21,7 +21,6 @@
 #include "crypto/digest.h"
 #include "loop/core/loop.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #include "bk-bookied/journal/batch.h"
 
 #include <bsd/sys/queue.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/offline/row.h"
 
-#include <stdbool.h>
-
 struct inspect {
 	/* The bookie's directories, which --inspect --live searches for index
 	 * files. */

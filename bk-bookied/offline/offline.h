@@ -8,7 +8,6 @@
 
 #include "bk-bookied/conf/paths.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #include "wire/bookie/bookie_msg.h"
 
 #include <bsd/sys/queue.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef BOOKIE_READ_SHARE_H
 #define BOOKIE_READ_SHARE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The state that throttles clients that read a backlog of entries. A zeroed

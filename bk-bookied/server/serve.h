@@ -7,7 +7,6 @@
 
 #include "daemon/conn/conn_set.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

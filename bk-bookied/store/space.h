@@ -13,7 +13,6 @@
 #include "base/status.h"
 #include "loop/core/loop.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -24,7 +24,7 @@
  * reduced to 1/FLUSH_SHARE of the disk, but not below MEMTABLE_MIN. */
 #define FLUSH_SHARE 16
 
-static _Thread_local char why_text[STORE_WHY];
+static thread_local char why_text[STORE_WHY];
 
 /* Functions that handle events from the journal and the disk monitor, and call
  * the callbacks in struct store_events. */

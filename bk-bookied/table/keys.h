@@ -7,7 +7,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The longest accepted key. Clients send 20 bytes. */

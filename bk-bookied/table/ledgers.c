@@ -13,6 +13,7 @@
 
 #include <errno.h>
 #include <sodium.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +31,7 @@ struct segment {
 	/* Number of leading hash bits that all ledgers in the segment share. */
 	unsigned depth;
 	unsigned n;
-	_Alignas(CACHE_LINE) struct ledger slots[SEGMENT_SLOTS];
+	alignas(CACHE_LINE) struct ledger slots[SEGMENT_SLOTS];
 };
 
 struct ledgers {
@@ -378,8 +379,8 @@ put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 	struct ledger_extra *extra;
 	int64_t gap;
 
-	if (!__builtin_sub_overflow(l->last_entry, lac, &gap) &&
-	    gap > INT32_MIN && gap <= INT32_MAX) {
+	if (!ckd_sub(&gap, l->last_entry, lac) && gap > INT32_MIN &&
+	    gap <= INT32_MAX) {
 		l->lac_gap = (int32_t)gap;
 		return;
 	}

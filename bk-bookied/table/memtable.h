@@ -22,7 +22,6 @@
 #include "bk-bookied/table/memtable_pool.h"
 #include "wire/bookie/batch.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #include "bk-bookied/io/keyed_hash.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 
 #define POOL_CHUNK ((size_t)1024 * 1024)
 

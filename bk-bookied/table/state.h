@@ -13,7 +13,6 @@
 #include "bk-bookied/table/keys.h"
 #include "crypto/digest.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef BOOKIE_TOMBSTONES_H
 #define BOOKIE_TOMBSTONES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #include "base/status.h"
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

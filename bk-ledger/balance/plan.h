@@ -14,7 +14,6 @@
 #ifndef LEDGER_BALANCE_PLAN_H
 #define LEDGER_BALANCE_PLAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

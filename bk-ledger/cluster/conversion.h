@@ -2,8 +2,6 @@
 #ifndef LEDGER_CONVERSION_H
 #define LEDGER_CONVERSION_H
 
-#include <stdbool.h>
-
 /* Without operands, print the names of the conversion's records. With NAME and VALUE, add a
  * record, or exit 73 if it has another value. With "end", delete all records. `operands`
  * ends with NULL. Return the exit status. */

@@ -2,8 +2,6 @@
 #ifndef LEDGER_CREDENTIALS_H
 #define LEDGER_CREDENTIALS_H
 
-#include <stdbool.h>
-
 /* Run "bk-ledger cluster credentials DIR". Return the exit status. */
 int credentials_create(const char *dir, bool dry_run);
 

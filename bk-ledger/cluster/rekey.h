@@ -2,8 +2,6 @@
 #ifndef LEDGER_REKEY_H
 #define LEDGER_REKEY_H
 
-#include <stdbool.h>
-
 /* Run "bk-ledger cluster revoke", which leaves only the password in `file` with access.
  * Return the exit status. */
 int rekey_cluster(char *file, bool dry_run);

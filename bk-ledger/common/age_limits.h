@@ -2,7 +2,6 @@
 #ifndef LEDGER_AGE_LIMITS_H
 #define LEDGER_AGE_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Return whether the option's value, which may be NULL, is "drop". Exit if it is invalid. */

@@ -10,7 +10,6 @@
 
 #include "config/opt/opt.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef LEDGER_HEALTH_H
 #define LEDGER_HEALTH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -20,7 +20,7 @@
  * and a run. */
 #define ENTRY_OVERHEAD 32
 
-_Static_assert(BODY_FILL + ENTRY_OVERHEAD + BK_PAYLOAD_MAX <= BODY_MAX,
+static_assert(BODY_FILL + ENTRY_OVERHEAD + BK_PAYLOAD_MAX <= BODY_MAX,
     "every entry must fit into a record");
 
 enum { R_LOG = 1, R_LEDGER, R_ENTRIES, R_END };

@@ -392,7 +392,7 @@ read_password(struct options *o)
 		exit(bk_status_exit(status));
 }
 
-static void __attribute__((noreturn))
+[[noreturn]] static void
 refuse_cursor(const char *path, const char *why)
 {
 	bk_log(BK_LOG_ERROR, "cursor %s: %s", path, why);

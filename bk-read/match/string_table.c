@@ -18,7 +18,7 @@ hash_of(const struct string_table *t, struct bk_bytes s)
 {
 	uint8_t hash[crypto_shorthash_BYTES];
 
-	_Static_assert(sizeof(t->seed) == crypto_shorthash_KEYBYTES, "seed");
+	static_assert(sizeof(t->seed) == crypto_shorthash_KEYBYTES, "seed");
 	(void)crypto_shorthash(hash, s.data, s.len, t->seed);
 	return (bk_be32_get(hash));
 }

@@ -1,7 +1,6 @@
 /* intervals.c - finds the boundaries of intervals, also where the UTC offset changes. */
 #include "bk-read/print/intervals.h"
 
-#include <stdbool.h>
 #include <time.h>
 
 #define DAY (INT64_C(24) * 3600 * 1000)

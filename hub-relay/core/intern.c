@@ -19,7 +19,6 @@
 
 #include <bsd/sys/queue.h>
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

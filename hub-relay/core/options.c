@@ -175,7 +175,7 @@ parse(struct options *o, struct bk_common *reloaded)
 	};
 	int first;
 
-	_Static_assert(sizeof(table) <= sizeof(opts),
+	static_assert(sizeof(table) <= sizeof(opts),
 	    "opts is too small for the table");
 	memcpy(opts, table, sizeof(table));
 	if (reloaded != NULL) {

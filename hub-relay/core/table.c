@@ -4,7 +4,6 @@
 #include "hub-relay/core/table.h"
 
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

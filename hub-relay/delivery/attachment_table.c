@@ -18,7 +18,7 @@
  * fetch as a pair. */
 #define ATTACHMENT_SIZE 128
 
-_Static_assert(sizeof(void *) < 8 ||
+static_assert(sizeof(void *) < 8 ||
 	sizeof(struct attachment) == ATTACHMENT_SIZE,
     "must fill two cache lines on a 64-bit system");
 

@@ -22,7 +22,7 @@
 #define RADIX_BITS 12
 #define RADIX (1 << RADIX_BITS)
 
-_Static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS),
+static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS),
     "two radix passes must cover a topic number");
 
 /* Functions that add messages to the index. */

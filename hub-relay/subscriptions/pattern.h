@@ -13,7 +13,6 @@
 #include "base/buf.h"
 
 #include <bsd/sys/queue.h>
-#include <stdbool.h>
 
 /* Maximum number of stored patterns per shard, and also of clients that watch a
  * pattern. The limit bounds the time to create a topic, whose name is compared

@@ -17,7 +17,6 @@
 #include "base/status.h"
 #include "hub-relay/subscriptions/retention.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* How many sequence numbers are remembered per producer. An older number counts

@@ -126,7 +126,7 @@ reserve_older(struct seq_map *n)
 		o->start = 0;
 		return (0);
 	}
-	o = realloc(o, sizeof(*o) + cap * sizeof(*o->runs));
+	o = realloc(n->older, sizeof(*o) + cap * sizeof(*o->runs));
 	if (o == NULL)
 		return (-1);
 	if (n->older == NULL)

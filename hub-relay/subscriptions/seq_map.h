@@ -11,7 +11,6 @@
 #include "base/buf.h"
 #include "base/status.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct older_runs;

@@ -117,7 +117,7 @@ reserve_numbers(struct topics *t, uint32_t cap)
 	struct topic *items;
 
 	if (nparts > t->nparts) {
-		parts = realloc(parts, nparts * sizeof(*parts));
+		parts = realloc(t->parts, nparts * sizeof(*parts));
 		if (parts == NULL)
 			return (-1);
 		t->parts = parts;

@@ -16,7 +16,6 @@
 #include "hub-relay/core/intern.h"
 #include "wire/hedwig/hedwig.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -73,7 +73,7 @@ become_helper(const char *title, int fd)
 	closefrom(STDIN_FILENO + 1);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 run_reaper(int fd, uint64_t mark)
 {
 	struct groups s = {.fd = STDIN_FILENO,
@@ -99,7 +99,7 @@ run_reaper(int fd, uint64_t mark)
 /* Report to the reaper each signal that the process group of hub-sub receives.
  * The relay dies with hub-sub, because it would otherwise keep the reaper's
  * socket open. */
-static _Noreturn void
+[[noreturn]] static void
 run_relay(int fd, pid_t parent)
 {
 	const struct reaper r = {.fd = STDIN_FILENO};

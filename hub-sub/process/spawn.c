@@ -192,7 +192,7 @@ struct launch {
  * SIGPIPE and SIGUSR1. The child shares the memory of hub-sub until execve(),
  * so it must remove the inherited signal handlers before it unblocks
  * signals. */
-static _Noreturn __attribute__((noinline)) void
+[[noreturn]] static __attribute__((noinline)) void
 execute(struct launch *l)
 {
 	struct sigaction action;
@@ -236,14 +236,14 @@ lead_group(void *arg)
 static __attribute__((noinline)) pid_t
 make_group(void)
 {
-	static _Alignas(16) char stack[64 << 10];
+	alignas(16) static char stack[64 << 10];
 	pid_t pid;
 
 	if (getpid() == 1 &&
 	    (pid = clone(lead_group, stack + sizeof(stack),
 		 CLONE_VM | CLONE_VFORK, NULL)) != -1)
 		return (pid);
-	if ((pid = vfork()) == 0)
+	if ((pid = vfork()) == 0) /* NOLINT(bugprone-unsafe-functions) */
 		_exit(lead_group(NULL));
 	/* Under valgrind and QEMU, vfork() returns before the child has run. */
 	if (pid != -1)
@@ -277,7 +277,7 @@ start(struct launch *l)
 	(void)sigprocmask(SIG_SETMASK, &all, &before);
 	if ((l->group = make_group()) == -1)
 		pid = -1;
-	else if ((pid = vfork()) == 0)
+	else if ((pid = vfork()) == 0) /* NOLINT(bugprone-unsafe-functions) */
 		execute(l);
 	if (pid == -1)
 		l->error = errno;

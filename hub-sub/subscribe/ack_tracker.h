@@ -9,7 +9,6 @@
 #ifndef SUB_ACK_TRACKER_H
 #define SUB_ACK_TRACKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ack_tracker; /* a NULL pointer is an empty tracker */

@@ -2,7 +2,6 @@
 #ifndef BK_ARRAY_H
 #define BK_ARRAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*
@@ -23,7 +22,7 @@
 #define BK_ARRAY_GROW(array, count) \
 	bk_array_grow(&(array), (count), BK_ELEMENT_SIZE(array))
 
-#define BK_ELEMENT_SIZE(array) sizeof(__typeof__(*(array)))
+#define BK_ELEMENT_SIZE(array) sizeof(typeof(*(array)))
 
 /* The implementations of BK_ARRAY_RESERVE() and BK_ARRAY_GROW(). `array_ptr` is
  * the address of the caller's array pointer. */

@@ -13,7 +13,6 @@
 #define BK_PIN_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 struct bk_pins {

@@ -8,7 +8,6 @@
 #ifndef BK_RESTORE_ID_H
 #define BK_RESTORE_ID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A new region's id is below this limit, so its varint takes at most 4 bytes. A longer one

@@ -513,7 +513,7 @@ const char *
 bk_hubs_status_text(const struct bk_hubs *hubs, enum bk_status status)
 {
 	const struct hubs *h = (const struct hubs *)hubs;
-	static _Thread_local char text[1800];
+	static thread_local char text[1800];
 	const char *also;
 
 	if (h->moved[0] != '\0' &&

@@ -419,7 +419,7 @@ bk_runtime_quorum(const struct bk_runtime *s, struct bk_ledger_params *p)
 const char *
 bk_runtime_status_text(const struct bk_runtime *s, enum bk_status status)
 {
-	static _Thread_local char text[192];
+	static thread_local char text[192];
 	const struct bk_client *c = &s->client;
 	size_t readonly = 0;
 	int len;

@@ -8,8 +8,6 @@
 #ifndef BK_ADDRESS_H
 #define BK_ADDRESS_H
 
-#include <stdbool.h>
-
 #define BK_HOST_PATTERN 64
 
 /* A numeric host address in canonical form, or a shell pattern for such

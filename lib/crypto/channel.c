@@ -24,9 +24,9 @@
 #define REKEY crypto_secretstream_xchacha20poly1305_TAG_REKEY
 #define LENGTH 4
 
-_Static_assert(LENGTH + OVERHEAD == BK_BATCH_HEAD + BK_BATCH_TAIL,
+static_assert(LENGTH + OVERHEAD == BK_BATCH_HEAD + BK_BATCH_TAIL,
     "the batch overhead must match the cipher");
-_Static_assert(BK_PUBLIC_KEY + BK_NOISE_EXTRA <= BK_HANDSHAKE_MAX,
+static_assert(BK_PUBLIC_KEY + BK_NOISE_EXTRA <= BK_HANDSHAKE_MAX,
     "handshake message 1 must fit");
 
 typedef crypto_secretstream_xchacha20poly1305_state stream;

@@ -23,7 +23,7 @@
  * entries, and arithmetic on such ids cannot overflow. */
 #define FIRST_MAX BK_ENCRYPT_LENGTH_MAX
 
-_Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
+static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
 	NONCE_SIZE == BK_ENCRYPT_SENDER_SIZE + 8 &&
 	BK_ENCRYPT_KEY_SIZE == crypto_aead_xchacha20poly1305_ietf_KEYBYTES &&
 	BK_ENCRYPT_OVERHEAD == TEXT_AT + TAG_SIZE &&
@@ -31,7 +31,7 @@ _Static_assert(NONCE_SIZE == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES &&
     "the field sizes must match the cipher");
 /* A reader that knows only version 1 checks the size before the version, and
  * would report a shorter reference as modified. */
-_Static_assert(BK_ENCRYPT_BATCH_HEADER == BK_ENCRYPT_OVERHEAD,
+static_assert(BK_ENCRYPT_BATCH_HEADER == BK_ENCRYPT_OVERHEAD,
     "a reference must be as long as an empty encrypted entry");
 
 /* The associated data (AD) is authenticated but not encrypted. It starts with

@@ -22,7 +22,7 @@
 #define KIND "ed25519-secret"
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
 
-_Static_assert(SEED == BK_PUBLIC_KEY, "a seed is encoded like a public key");
+static_assert(SEED == BK_PUBLIC_KEY, "a seed is encoded like a public key");
 
 void
 bk_identity_from(struct bk_identity *id, const uint8_t seed[32])

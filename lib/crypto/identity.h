@@ -9,7 +9,6 @@
 #include "base/status.h"
 #include "crypto/noise.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,7 @@
  * the initial hash. */
 static const char name[HASH + 1] = "Noise_XX_25519_ChaChaPoly_SHA256";
 
-_Static_assert(BK_NOISE_KEY == HASH, "one size for keys and hashes");
+static_assert(BK_NOISE_KEY == HASH, "one size for keys and hashes");
 
 static void
 mix_hash(struct bk_noise *n, const uint8_t *data, size_t len)

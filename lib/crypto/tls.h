@@ -10,8 +10,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 #define BK_TLS_WHY 512      /* Size of a buffer for an error message. */
 #define BK_TLS_RECORD 16384 /* Maximum plaintext bytes in one TLS record. */
 

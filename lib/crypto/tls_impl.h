@@ -51,7 +51,7 @@
 	F(X509_STORE_get0_objects) F(X509_check_host) F(X509_check_ip_asc) \
 	F(X509_get_ext_by_NID) F(X509_verify_cert) F(ASN1_TIME_diff) \
 	F(X509_STORE_CTX_get0_chain)
-#define POINTER(name) __typeof__(name) *(name);
+#define POINTER(name) typeof(name) *(name);
 /* clang-format on */
 
 struct bk_ssl_functions {

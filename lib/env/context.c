@@ -37,7 +37,7 @@
 #endif
 
 /* The context that is being entered. makecontext() cannot pass a pointer. */
-static _Thread_local struct bk_context *entered;
+static thread_local struct bk_context *entered;
 
 static void
 begin_switch(struct bk_context *from, struct bk_context *to, bool returns)
@@ -109,7 +109,7 @@ bk_context_fini(struct bk_context *c)
 	(void)munmap(c->mapping, 2 * BK_STACK_SIZE);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 jump(struct bk_context *to)
 {
 	if (to->saved)

@@ -6,7 +6,6 @@
 #define BK_CONTEXT_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <ucontext.h>
 
@@ -41,6 +40,7 @@ void bk_context_fini(struct bk_context *c);
 /* Save the current place in `from`, and continue at `to`. */
 void bk_context_switch(struct bk_context *from, struct bk_context *to);
 /* Leave `from` for good, and continue at `to`. */
-_Noreturn void bk_context_exit(struct bk_context *from, struct bk_context *to);
+[[noreturn]] void bk_context_exit(struct bk_context *from,
+    struct bk_context *to);
 
 #endif

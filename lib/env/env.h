@@ -14,7 +14,6 @@
 #include "base/status.h"
 #include "wire/bookie/bookie_msg.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -20,8 +20,6 @@
 
 #include "env/env.h"
 
-#include <stdbool.h>
-
 struct bk_fiber;
 typedef void bk_fiber_fn(void *arg);
 

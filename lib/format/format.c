@@ -18,7 +18,7 @@
 static const char *const encodings[] = {"", "hex", "b64", "json", "iso",
     "local", "%..."};
 
-static _Thread_local char problem[256];
+static thread_local char problem[256];
 
 void
 bk_value_int(struct bk_value *v, int64_t number)
@@ -246,9 +246,9 @@ bk_put_time(struct bk_buf *out, int64_t ms)
 {
 	/* Cache the formatted timestamp, because consecutive entries often have
 	 * the same one. */
-	static _Thread_local char text[64];
-	static _Thread_local int64_t text_ms;
-	static _Thread_local size_t len;
+	static thread_local char text[64];
+	static thread_local int64_t text_ms;
+	static thread_local size_t len;
 
 	if (len == 0 || ms != text_ms) {
 		int rest = (int)(ms % 1000 + 1000) % 1000;
@@ -288,7 +288,7 @@ bk_local_time(int64_t ms, bool with_ms, char text[BK_LOCAL_TIME])
 static void
 warn_encoding(const struct bk_piece *p)
 {
-	static _Thread_local bool warned;
+	static thread_local bool warned;
 
 	if (!warned)
 		bk_log(BK_LOG_WARNING,

@@ -8,7 +8,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The value that replaces a format token, such as %s, in the output for one

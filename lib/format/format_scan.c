@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/types.h>
 
-static _Thread_local char problem[128];
+static thread_local char problem[128];
 
 static struct bk_bytes
 literal(const struct bk_format *f, const struct bk_piece *p)

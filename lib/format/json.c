@@ -263,7 +263,7 @@ int
 bk_json_time(struct bk_buf *out, int64_t ms)
 {
 	/* Consecutive entries often have the same time, so the text is kept. */
-	static _Thread_local struct {
+	static thread_local struct {
 		int64_t ms;
 		size_t len;
 		uint8_t text[128];

@@ -12,7 +12,6 @@
 #ifndef BK_QUORUM_H
 #define BK_QUORUM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -90,8 +90,8 @@ int bk_async_stdout_sync(struct bk_async_stdout *o);
 
 /* Terminate the program with a signal, even if that signal is ignored or
  * blocked. */
-void bk_end_by_signal(int signo) __attribute__((noreturn));
+[[noreturn]] void bk_end_by_signal(int signo);
 /* Terminate with SIGPIPE, as a filter does when its reader exits. */
-void bk_end_by_sigpipe(void) __attribute__((noreturn));
+[[noreturn]] void bk_end_by_sigpipe(void);
 
 #endif

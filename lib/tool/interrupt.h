@@ -7,7 +7,6 @@
 #ifndef BK_INTERRUPT_H
 #define BK_INTERRUPT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Catch signals and queue them for bk_interrupt_next(), for the rest of the

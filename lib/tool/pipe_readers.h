@@ -2,8 +2,6 @@
 #ifndef BK_PIPE_READERS_H
 #define BK_PIPE_READERS_H
 
-#include <stdbool.h>
-
 /* Return whether standard input is an unnamed pipe and this process is its only
  * reader, according to /proc. If /proc hides the descriptors of the parent
  * process, return false. The parent may then be a supervisor that runs as root

@@ -55,7 +55,7 @@ builds_with() {
 }
 
 @test "libbk and the programs build with clang's link-time optimization" {
-	builds_with clang -flto=thin
+	builds_with clang-22 -flto=thin
 }
 
 @test "without libevent's archive, the build warns, and libbk refuses to run after libev" {

@@ -2,7 +2,6 @@
 #ifndef T_ALARMS_H
 #define T_ALARMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Return whether a run with this seed has no fault, and so must raise no alarm.

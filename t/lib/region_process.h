@@ -7,8 +7,6 @@
 
 #include "t/lib/hub_process.h"
 
-#include <stdbool.h>
-
 /* Start a bookie and a hub for each region under dir, and wait until each
  * region replicates from the other. Return false if that takes more than a
  * minute. */

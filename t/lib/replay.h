@@ -12,7 +12,6 @@
 
 #include "t/lib/bookie_process.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define REPLAY_BOOKIES 4

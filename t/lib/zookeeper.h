@@ -5,7 +5,6 @@
 #ifndef T_ZOOKEEPER_H
 #define T_ZOOKEEPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -7,7 +7,6 @@
 #ifndef T_MUTANT_H
 #define T_MUTANT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum mutant {

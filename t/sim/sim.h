@@ -7,7 +7,6 @@
 #define T_SIM_H
 
 #include <bsd/sys/tree.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

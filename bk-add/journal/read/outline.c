@@ -2,6 +2,7 @@
 #include "bk-add/journal/read/outline.h"
 
 #include "base/array.h"
+#include "base/file/path.h"
 #include "bk-add/writer/fs/fs.h"
 
 #include <dirent.h>
@@ -80,7 +81,7 @@ note_vanished(struct outline *o)
 
 		if (f->is_listed ||
 		    (!f->seen.is_archived &&
-			strchr(basename(f->path), '@') == NULL))
+			strchr(bk_base_name(f->path), '@') == NULL))
 			continue;
 		if (BK_ARRAY_GROW(o->vanished, o->nvanished) == -1 ||
 		    (v.path = strdup(f->path)) == NULL)
@@ -133,7 +134,7 @@ hash_directory(const char *path)
 static size_t
 directory_len(const struct outline_file *f)
 {
-	return ((size_t)(basename(f->path) - f->path));
+	return ((size_t)(bk_base_name(f->path) - f->path));
 }
 
 bool

@@ -1,6 +1,7 @@
 /* origin.c - finds, checks and encodes the origin of a log. */
 #include "bk-add/ship/content/origin.h"
 
+#include "base/file/path.h"
 #include "client/name/shipper_state.h"
 
 #include <bsd/string.h>
@@ -61,7 +62,7 @@ origin_place(const char *path)
 	if (fs_stat(directory, FS_DIRECTORY, &info) != 0 || info.birth == 0)
 		return (0);
 	return (identity(&info) +
-	    2 * mark_hash(bk_text_bytes(basename(path)), NULL));
+	    2 * mark_hash(bk_text_bytes(bk_base_name(path)), NULL));
 }
 
 void

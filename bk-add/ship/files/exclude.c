@@ -4,6 +4,8 @@
 #include "bk-add/ship/source/names.h"
 #include "bk-add/writer/fs/fs.h"
 
+#include "base/file/path.h"
+
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
@@ -62,7 +64,7 @@ static bool
 has_excluded_original(const struct ship_options *in, const char *path,
     const char *from, const char *to)
 {
-	const char *name = basename(path),
+	const char *name = bk_base_name(path),
 		   *end = name + names_plain_length(name);
 	bool is_counter =
 	    *from == '.' && from + 1 + strspn(from + 1, "0123456789") == to;
@@ -73,7 +75,7 @@ has_excluded_original(const struct ship_options *in, const char *path,
 	    (int)(from - path), path, (int)(end - to), to);
 	/* Without worker.log, worker.1.log is an independent file. */
 	is_counter = is_counter && fs_stat(original, FS_FILE, &info) == 0;
-	return (names_relation(name, basename(original)) >=
+	return (names_relation(name, bk_base_name(original)) >=
 		(is_counter || from == end ? RELATION_POSSIBLE :
 					     RELATION_LIKELY) &&
 	    is_named_by_exclude(in, original));
@@ -82,7 +84,7 @@ has_excluded_original(const struct ship_options *in, const char *path,
 bool
 exclude_names(const struct ship_options *in, const char *path)
 {
-	const char *name = basename(path), *end, *extension;
+	const char *name = bk_base_name(path), *end, *extension;
 	char current[PATH_MAX];
 
 	if (in->nexcluded == 0)
@@ -120,7 +122,7 @@ is_backup_suffix(const char *suffix)
 static bool
 is_excluded_or_backup(const struct ship_options *in, const char *path)
 {
-	const char *name = basename(path);
+	const char *name = bk_base_name(path);
 	char original[PATH_MAX];
 
 	for (const char *at = name; *at != '\0'; at++) {
@@ -131,7 +133,7 @@ is_excluded_or_backup(const struct ship_options *in, const char *path)
 		/* web.log-1 is a version of web.log, but web-1 is independent of web. */
 		if ((is_backup_suffix(at) ||
 			(names_extension(name, (size_t)(at - name)) != 0 &&
-			    names_relation(name, basename(original)) >=
+			    names_relation(name, bk_base_name(original)) >=
 				RELATION_POSSIBLE)) &&
 		    exclude_names(in, original))
 			return (true);

@@ -6,6 +6,7 @@
  */
 #include "bk-add/ship/files/fileset_impl.h"
 
+#include "base/file/path.h"
 #include "base/log/log.h"
 #include "bk-add/ship/source/names.h"
 
@@ -38,7 +39,7 @@ find(void *set, const struct source *s, const char *name)
 	const struct file *f;
 
 	(void)snprintf(path, sizeof(path), "%.*s%s",
-	    (int)(basename(s->path) - s->path), s->path, name);
+	    (int)(bk_base_name(s->path) - s->path), s->path, name);
 	if ((f = file_find(set, path)) == NULL || f->state < DUE) {
 		path[names_plain_length(path)] = '\0';
 		f = file_find(set, path);
@@ -72,7 +73,7 @@ struct move {
 static void
 try_moved(const struct move *m, const char *path)
 {
-	if (source_relation(m->s, basename(path)) != RELATION_NONE &&
+	if (source_relation(m->s, bk_base_name(path)) != RELATION_NONE &&
 	    pattern_accepts(m->set->pattern, path))
 		m->each(m->arg, path);
 }

@@ -4,6 +4,8 @@
 #include "bk-add/ship/files/exclude.h"
 #include "bk-add/ship/source/source.h"
 
+#include "base/file/path.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -70,7 +72,7 @@ try_file(struct search *search, const char *path)
 	struct file_info info;
 
 	search->found |=
-	    names_relation(basename(path), search->base) != RELATION_NONE &&
+	    names_relation(bk_base_name(path), search->base) != RELATION_NONE &&
 	    fs_stat(path, FS_FILE, &info) == 0 && info.mtime >= search->since;
 }
 
@@ -106,7 +108,7 @@ bool
 unfinished_has_lines(struct watch *w, const struct ship_options *in,
     const struct origin *origin, const struct position *p)
 {
-	struct search search = {w, basename(origin->path), unread_since(p),
+	struct search search = {w, bk_base_name(origin->path), unread_since(p),
 	    false};
 	char directory[PATH_MAX];
 	struct file_info info;

@@ -6,7 +6,6 @@
 #define ADD_UNSEEN_H
 
 #include <bsd/sys/tree.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A set that is filled with zeros is empty. */

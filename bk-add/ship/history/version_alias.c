@@ -3,6 +3,8 @@
 
 #include "bk-add/ship/history/history_impl.h"
 
+#include "base/file/path.h"
+
 struct name_search {
 	const char *base;
 	uint64_t hash;
@@ -30,8 +32,9 @@ is_position_of_version(const struct source *s, const struct position *p)
 {
 	/* The position of a symbolic link may have the name of a former target, which is a
 	 * version of the link's name. */
-	struct name_search search = {basename(s->target != NULL ? s->target :
-								  s->path),
+	struct name_search search = {bk_base_name(s->target != NULL ?
+					     s->target :
+					     s->path),
 	    p->horizon.name, false};
 
 	for (size_t i = 0; i < p->n; i++)

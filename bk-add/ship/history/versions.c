@@ -2,6 +2,7 @@
 #include "bk-add/ship/history/versions.h"
 
 #include "base/array.h"
+#include "base/file/path.h"
 #include "bk-add/ship/history/history_impl.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ versions_note_left_out(struct source *s, bool has_any)
 static bool
 is_version(const struct source *s, const char *name)
 {
-	if (names_is_compressed(name, basename(s->path)))
+	if (names_is_compressed(name, bk_base_name(s->path)))
 		return (true);
 	/* A run that only finishes the source does not know the logs of numbered files. */
 	return (trusts_shape(&s->horizon) && !s->only_finishes ?
@@ -176,7 +177,7 @@ add_rotated(void *arg, const char *path, int error)
 		v->result = LISTING_FAILED;
 	if (error == 0 &&
 	    (v->s->group == NULL ||
-		source_relation(v->s, basename(path)) != RELATION_NONE))
+		source_relation(v->s, bk_base_name(path)) != RELATION_NONE))
 		add(v, path, (struct related){.is_certain = true});
 }
 
@@ -189,10 +190,11 @@ add_directory(struct survey *v, struct directory *d)
 		v->result = LISTING_FAILED;
 		return;
 	}
-	directory_find_related(d, basename(s->path), add_entry, v);
+	directory_find_related(d, bk_base_name(s->path), add_entry, v);
 	if (s->target != NULL &&
-	    strcmp(basename(s->target), basename(s->path)) != 0)
-		directory_find_related(d, basename(s->target), add_entry, v);
+	    strcmp(bk_base_name(s->target), bk_base_name(s->path)) != 0)
+		directory_find_related(d, bk_base_name(s->target), add_entry,
+		    v);
 	if (s->horizon.shape != 0)
 		directory_find(d, KEY_SHAPE, s->horizon.shape, "", 0, add_entry,
 		    v);
@@ -218,8 +220,8 @@ has_other_owner(const struct survey *v, const struct related *r)
 {
 	for (size_t i = 0; i < v->n; i++)
 		if (!v->files[i].is_certain &&
-		    names_relation(basename(r->path),
-			basename(v->files[i].path)) >= RELATION_LIKELY)
+		    names_relation(bk_base_name(r->path),
+			bk_base_name(v->files[i].path)) >= RELATION_LIKELY)
 			return (true);
 	return (false);
 }

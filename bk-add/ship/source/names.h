@@ -8,7 +8,6 @@
 #ifndef ADD_NAMES_H
 #define ADD_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -51,10 +51,10 @@ struct scan {
 
 /* These loops go from the oldest to the newest. The body must not add or remove an element. */
 #define CANDIDATES_FOREACH(c, scan) \
-	for (struct candidate *c = (scan)->files; \
+	for (struct candidate * (c) = (scan)->files; \
 	     (c) < (scan)->files + (scan)->n; (c)++)
 #define GENERATIONS_FOREACH(g, s) \
-	for (struct generation **g##_at = (s)->generations, *g; \
+	for (struct generation **g##_at = (s)->generations, *(g); \
 	     g##_at < (s)->generations + (s)->n && ((g) = *g##_at, true); \
 	     g##_at++)
 

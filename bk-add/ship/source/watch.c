@@ -272,7 +272,7 @@ dispatch(struct watch *w, const struct inotify_event *e)
 void
 watch_read_events(struct watch *w)
 {
-	_Alignas(struct inotify_event) char data[EVENTS_SIZE];
+	alignas(struct inotify_event) char data[EVENTS_SIZE];
 	const struct inotify_event *e;
 	ssize_t n = EVENTS_SIZE;
 

@@ -2,8 +2,6 @@
 #ifndef ADD_HOST_H
 #define ADD_HOST_H
 
-#include <stdbool.h>
-
 /* Return the name that host_set_name() has set, or else the system's host name. */
 const char *host_name(void);
 /* Replace the system's host name. `name` must stay allocated. Return false if it is

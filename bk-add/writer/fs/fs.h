@@ -8,7 +8,6 @@
 #ifndef ADD_FS_H
 #define ADD_FS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

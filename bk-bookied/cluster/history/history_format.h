@@ -9,7 +9,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/param.h>
 

@@ -13,8 +13,6 @@
 
 #include "base/status.h"
 
-#include <stdbool.h>
-
 struct bk_tree;
 struct paths;
 

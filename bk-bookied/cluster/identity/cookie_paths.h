@@ -9,7 +9,6 @@
 #define BOOKIE_COOKIE_PATHS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bk_cookie;

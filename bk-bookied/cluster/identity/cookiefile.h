@@ -6,8 +6,6 @@
 #include "base/status.h"
 #include "meta/bookie/registry.h"
 
-#include <stdbool.h>
-
 /* The state of a directory, as found by cookiefile_read(). */
 struct cookiefile {
 	bool exists;   /* The cookie file VERSION exists; see `cookie`. */

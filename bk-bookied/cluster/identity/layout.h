@@ -11,8 +11,6 @@
 
 #include "base/status.h"
 
-#include <stdbool.h>
-
 struct bk_cookie;
 struct paths;
 

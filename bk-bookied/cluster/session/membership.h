@@ -7,7 +7,6 @@
 
 #include "meta/bookie/registry.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct membership;

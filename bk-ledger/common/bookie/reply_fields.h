@@ -6,7 +6,6 @@
 #ifndef LEDGER_REPLY_FIELDS_H
 #define LEDGER_REPLY_FIELDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define REPLY_FIELD_SIZE 32

@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(BK_MATCH_END == TOPIC_NONE, "a cursor is a topic number");
+static_assert(BK_MATCH_END == TOPIC_NONE, "a cursor is a topic number");
 
 #define PAGE_BYTES 16384
 #define SCAN_MAX 65536 /* topics examined for one page */

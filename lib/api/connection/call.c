@@ -15,7 +15,7 @@
 /* The time for closing a handle after earlier waits have used up the timeout. */
 #define CLOSE_TIME_MIN (250 * BK_MS)
 
-static _Thread_local int64_t next_waited;
+static thread_local int64_t next_waited;
 
 /* A call in progress. It lives on the stack of the waiting thread. */
 struct pending_call {

@@ -26,7 +26,7 @@ struct bk_sleeper {
 	LIST_ENTRY(bk_sleeper) link;
 };
 
-static _Thread_local struct bk_interrupter *current;
+static thread_local struct bk_interrupter *current;
 
 static void
 wake_futex(struct bk_interrupter *i)

@@ -10,7 +10,6 @@
 
 #include <bsd/sys/queue.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_condition {

@@ -19,7 +19,7 @@ static pthread_mutex_t logger_lock = PTHREAD_MUTEX_INITIALIZER;
 static void (*logger)(void *arg, const char *line);
 static void *logger_arg;
 static int log_socket = -1;
-static _Thread_local struct bk_connection *current;
+static thread_local struct bk_connection *current;
 
 void
 bk_set_logger(void (*fn)(void *arg, const char *line), void *arg)

@@ -14,7 +14,7 @@
 /* The most bytes of a cause, so that the outcome still fits after it. */
 #define CAUSE_MAX (BK_API_TEXT - 64)
 
-static _Thread_local char error_text[BK_API_TEXT];
+static thread_local char error_text[BK_API_TEXT];
 
 const char *
 bk_version(void)
@@ -157,7 +157,7 @@ const char *
 bk_api_hubs_text(const struct bk_connection *c, const struct bk_hubs *hubs,
     enum bk_status status)
 {
-	static _Thread_local char text[BK_API_TEXT];
+	static thread_local char text[BK_API_TEXT];
 
 	if (status == BK_ECANCELED)
 		return (bk_api_status_text(c, status));

@@ -11,7 +11,7 @@
 #define WARNING_DELAY BK_SECOND
 #define WARNING_INTERVAL (60 * BK_SECOND)
 
-_Static_assert(BK_HUB_HELD_MAX == 16 << 20, "the text below names the limit");
+static_assert(BK_HUB_HELD_MAX == 16 << 20, "the text below names the limit");
 static const char too_large[] =
     "the unanswered jobs have reached the hub's limit of 16 MiB for one worker; "
     "answer a job, or use more workers";

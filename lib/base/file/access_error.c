@@ -8,14 +8,13 @@
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define TEXT_SIZE 192
 
-static _Thread_local char skipped_key[256];
+static thread_local char skipped_key[256];
 
 /* Get the status of `path`, or else of the directory that hides it. Return the permission
  * that its group needs, or 0 if nothing is found. */
@@ -66,7 +65,7 @@ name_readers(const char *path, char text[TEXT_SIZE])
 const char *
 bk_access_error(const char *path, int error)
 {
-	static _Thread_local char text[TEXT_SIZE];
+	static thread_local char text[TEXT_SIZE];
 	int saved = errno;
 	bool has_readers = error == EACCES && name_readers(path, text);
 

@@ -5,7 +5,6 @@
 #define BK_DIR_H
 
 #include <dirent.h>
-#include <stdbool.h>
 
 /*
  * Create a directory (mode 0700) and any missing parents (mode 0755), and sync

@@ -2,7 +2,6 @@
 #ifndef BK_FILE_STAMP_H
 #define BK_FILE_STAMP_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 /* Store the status of the file in *stamp, and return whether it differs from the

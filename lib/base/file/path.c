@@ -1,10 +1,18 @@
-/* path.c - compares paths, and makes them absolute. */
+/* path.c - splits and compares paths, and makes them absolute. */
 #include "base/file/path.h"
 
 #include <bsd/string.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+
+const char *
+bk_base_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (slash != NULL ? slash + 1 : path);
+}
 
 bool
 bk_same_path(const char *a, const char *b)

@@ -2,9 +2,10 @@
 #ifndef BK_BASE_PATH_H
 #define BK_BASE_PATH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
+/* Return the part of `path` after its last slash, or all of it if it has none. */
+const char *bk_base_name(const char *path);
 /* Return whether two paths name the same file. If either file does not exist,
  * compare the components of the paths instead. */
 bool bk_same_path(const char *a, const char *b);

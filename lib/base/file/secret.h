@@ -2,8 +2,6 @@
 #ifndef BK_SECRET_H
 #define BK_SECRET_H
 
-#include <stdbool.h>
-
 /*
  * If `strict` is true, this user owns the file, and its mode gives the group or
  * others any access, return the mode: the caller must refuse the file, as ssh

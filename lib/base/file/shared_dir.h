@@ -7,7 +7,6 @@
 #ifndef BK_SHARED_DIR_H
 #define BK_SHARED_DIR_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 bool bk_shared_dir_is(const struct stat *dir);

@@ -10,7 +10,6 @@
 #define BK_LOG_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 enum bk_severity {
 	BK_LOG_NOTICE, /* Output that the user requested; always shown. */

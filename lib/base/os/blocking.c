@@ -22,7 +22,7 @@ struct bk_blocking_task {
 	void *arg;
 };
 
-static _Thread_local struct bk_blocking_task *current;
+static thread_local struct bk_blocking_task *current;
 
 /* The helper thread's main loop. Once per interval, run the task if the lock is
  * free, which means that the owning thread is in a blocking call. The helper

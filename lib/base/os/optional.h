@@ -3,7 +3,6 @@
 #define BK_OPTIONAL_H
 
 #include <errno.h>
-#include <stdbool.h>
 
 /* Return whether `error` means that the kernel, the file system or a sandbox
  * does not provide a call, as opposed to a failure of the disk. */

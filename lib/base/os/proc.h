@@ -2,7 +2,6 @@
 #ifndef BK_PROC_H
 #define BK_PROC_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define BK_BOOT_ID_LEN 36

@@ -9,12 +9,12 @@
  * end of a DOS file. It also includes the byte order mark, which can appear in
  * the middle of the text if files were concatenated. */
 static const char *const blanks[] = {" ", "\t", "\r", "\n", "\f", "\x1a",
-    u8"\u00a0", u8"\u2002", u8"\u2003", u8"\u2007", u8"\u2009", u8"\u200b",
-    u8"\u202f", u8"\u3000", u8"\ufeff", NULL};
-static const char *const double_quotes[] = {"\"", u8"\u201c", u8"\u201d",
-    u8"\u201e", NULL};
-static const char *const single_quotes[] = {"'", u8"\u2018", u8"\u2019",
-    u8"\u201a", NULL};
+    "\u00a0", "\u2002", "\u2003", "\u2007", "\u2009", "\u200b", "\u202f",
+    "\u3000", "\ufeff", NULL};
+static const char *const double_quotes[] = {"\"", "\u201c", "\u201d", "\u201e",
+    NULL};
+static const char *const single_quotes[] = {"'", "\u2018", "\u2019", "\u201a",
+    NULL};
 
 /* If `text` starts with one of the strings in `set`, return the length of that
  * string. Otherwise return 0. */

@@ -9,7 +9,6 @@
 
 #include "client/clock/timeline.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BK_CLOCK_WITNESSES_MAX 16

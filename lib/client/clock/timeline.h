@@ -9,7 +9,6 @@
 #ifndef BK_TIMELINE_H
 #define BK_TIMELINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

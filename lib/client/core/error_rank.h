@@ -10,8 +10,6 @@
 
 #include "base/status.h"
 
-#include <stdbool.h>
-
 /* Return whether the status is an access, SASL or TLS error. The bookie is then
  * running, but the status says nothing about its data. */
 static inline bool

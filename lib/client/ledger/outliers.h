@@ -4,7 +4,6 @@
 
 #include "client/core/add/outlier_range.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_ledger_meta;

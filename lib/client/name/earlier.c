@@ -6,6 +6,7 @@
 #include "client/ledger/outliers.h"
 
 #include <assert.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/param.h>
@@ -106,8 +107,8 @@ join(struct bk_group *g, const struct bk_group *next)
 	g->flags |= next->flags;
 	if (g->copies != next->copies)
 		g->copies = 0;
-	if (__builtin_add_overflow(g->entries, next->entries, &g->entries) ||
-	    __builtin_add_overflow(g->length, next->length, &g->length))
+	if (ckd_add(&g->entries, g->entries, next->entries) ||
+	    ckd_add(&g->length, g->length, next->length))
 		g->flags |= BK_GROUP_DAMAGED;
 }
 

@@ -15,6 +15,7 @@
 #include "client/name/retention/log_total.h"
 #include "meta/ledger/closing_time.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -55,8 +56,8 @@ decode_lifetime(const struct bk_node *node, struct lifetime *life)
 		life->created_at_gate =
 		    bk_ledger_meta_number(&m, BK_CREATED_AT_KEY);
 		if (m.state != BK_LEDGER_CLOSED || stat->modified_ms == 0 ||
-		    __builtin_add_overflow(life->created,
-			stat->modified_ms - stat->created_ms, &life->latest))
+		    ckd_add(&life->latest, life->created,
+			stat->modified_ms - stat->created_ms))
 			life->latest = INT64_MAX;
 		life->latest = MAX(life->latest, stat->modified_ms);
 		(void)bk_ledger_times_get(&m, &life->times);

@@ -131,7 +131,7 @@ bk_keyring_load(const char *path)
 const char *
 bk_decrypt_status_text(const struct bk_keyring *keyring, enum bk_status status)
 {
-	static _Thread_local char why[80];
+	static thread_local char why[80];
 
 	if (status == BK_EBADVERSION)
 		return ("the data is encrypted in a format that this version "

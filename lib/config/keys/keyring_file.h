@@ -12,7 +12,7 @@
 /* clang-format off */
 #define BK_KEYRING_OPT(path, what) \
 	{0, "seal", BK_OPT_TEXT, BK_OPT_BRIEF, &(path), .arg = "FILE", \
-	    .help = what}
+	    .help = (what)}
 /* clang-format on */
 
 /* Load a key file, and return EX_OK. On failure, log an error and return

@@ -46,12 +46,11 @@ void bk_complete_offer(const char *word, const char *help);
 
 /* Print the completion candidates for words[n - 1], and exit. n must be at
  * least 1. */
-void bk_complete(const struct bk_program *p, int n, char **words)
-    __attribute__((noreturn));
+[[noreturn]] void bk_complete(const struct bk_program *p, int n, char **words);
 /* Complete a subcommand name: call bk_complete_begin() with the typed prefix,
  * bk_complete_offer() for each command, and then bk_complete_end(), which
  * prints the candidates and exits. */
 void bk_complete_begin(const char *typed);
-void bk_complete_end(void) __attribute__((noreturn));
+[[noreturn]] void bk_complete_end(void);
 
 #endif

@@ -5,8 +5,6 @@
 #ifndef BK_CONFIRM_H
 #define BK_CONFIRM_H
 
-#include <stdbool.h>
-
 /* Prompt with the formatted text and "? [y/N]", unless `yes` (the -y option) is
  * true. Exits with EX_USAGE if there is no terminal, or with 1 if the user
  * declines. */

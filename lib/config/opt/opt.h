@@ -9,7 +9,6 @@
 #ifndef BK_OPT_H
 #define BK_OPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -159,8 +158,8 @@ void bk_opt_warn_ignored(const char *const *names, const char *when);
 /* Report an option value that proves invalid after bk_opt_parse(). Exits with
  * EX_CONFIG if the value came from a config file, and with EX_USAGE if it came
  * from the command line or the environment. */
-void bk_opt_invalid(const char *option, const char *value, const char *why)
-    __attribute__((noreturn));
+[[noreturn]] void bk_opt_invalid(const char *option, const char *value,
+    const char *why);
 /* Return the limit in ns that --wait[=TIME] sets: 0 if `value` is NULL, and
  * INT64_MAX if it is empty. Exits if the value is not a time. */
 int64_t bk_opt_wait(const char *value);

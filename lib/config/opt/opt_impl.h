@@ -8,9 +8,9 @@
 void bk_opt_help_init(const struct bk_program *p);
 /* Print the help, the version or the option table to standard output, and
  * exit. */
-void bk_opt_help(const struct bk_program *p) __attribute__((noreturn));
-void bk_opt_version(const struct bk_program *p) __attribute__((noreturn));
-void bk_opt_table(const struct bk_program *p) __attribute__((noreturn));
+[[noreturn]] void bk_opt_help(const struct bk_program *p);
+[[noreturn]] void bk_opt_version(const struct bk_program *p);
+[[noreturn]] void bk_opt_table(const struct bk_program *p);
 
 #define OUT_OF_MEMORY "cannot be stored: out of memory"
 

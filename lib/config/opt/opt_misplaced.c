@@ -8,15 +8,13 @@ static bool
 starts_with_dash(const char *word)
 {
 	/* Unicode's dashes, and the other characters that are drawn like a hyphen. */
-	static const char *const dashes[] = {"-", u8"\u00ad", u8"\u02d7",
-	    u8"\u058a", u8"\u05be", u8"\u1400", u8"\u1806", u8"\u2010",
-	    u8"\u2011", u8"\u2012", u8"\u2013", u8"\u2014", u8"\u2015",
-	    u8"\u2043", u8"\u2053", u8"\u207b", u8"\u208b", u8"\u2212",
-	    u8"\u2500", u8"\u2796", u8"\u2e17", u8"\u2e1a", u8"\u2e3a",
-	    u8"\u2e3b", u8"\u2e40", u8"\u2e5d", u8"\u301c", u8"\u3030",
-	    u8"\u30a0", u8"\u30fc", u8"\ufe31", u8"\ufe32", u8"\ufe58",
-	    u8"\ufe63", u8"\uff0d", u8"\uff70", u8"\U00010d6e", u8"\U00010ead",
-	    NULL};
+	static const char *const dashes[] = {"-", "\u00ad", "\u02d7", "\u058a",
+	    "\u05be", "\u1400", "\u1806", "\u2010", "\u2011", "\u2012",
+	    "\u2013", "\u2014", "\u2015", "\u2043", "\u2053", "\u207b",
+	    "\u208b", "\u2212", "\u2500", "\u2796", "\u2e17", "\u2e1a",
+	    "\u2e3a", "\u2e3b", "\u2e40", "\u2e5d", "\u301c", "\u3030",
+	    "\u30a0", "\u30fc", "\ufe31", "\ufe32", "\ufe58", "\ufe63",
+	    "\uff0d", "\uff70", "\U00010d6e", "\U00010ead", NULL};
 
 	for (const char *const *dash = dashes; *dash != NULL; dash++)
 		if (strncmp(word, *dash, strlen(*dash)) == 0)

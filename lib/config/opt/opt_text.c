@@ -74,7 +74,7 @@ has_file(const char *dir, const char *name, struct stat *st)
 static const char *
 find_misplaced(const char *dir, const char *literal, const char *marker)
 {
-	static _Thread_local char why[1000];
+	static thread_local char why[1000];
 	const char *places[] = {literal, keep_joined("/", literal)};
 	struct stat old, now;
 	char path[PATH_MAX];

@@ -8,8 +8,6 @@
 #ifndef BK_OPT_TYPE_H
 #define BK_OPT_TYPE_H
 
-#include <stdbool.h>
-
 #define BK_TYPE_NAME_MAX 64
 
 /* The completions that the shell generates itself. The lower bits are those of

@@ -12,7 +12,7 @@ struct bk_profile_block {
 };
 
 static struct bk_profile program_profile = {.common = &bk_common};
-static _Thread_local struct bk_profile *thread_profile;
+static thread_local struct bk_profile *thread_profile;
 
 struct bk_profile *
 bk_profile(void)

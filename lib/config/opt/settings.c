@@ -175,8 +175,7 @@ const struct bk_setting bk_settings[] = {
     {0},
 };
 
-_Static_assert(sizeof(bk_settings) / sizeof(*bk_settings) <=
-	BK_SETTINGS_MAX + 1,
+static_assert(sizeof(bk_settings) / sizeof(*bk_settings) <= BK_SETTINGS_MAX + 1,
     "raise BK_SETTINGS_MAX");
 
 const struct bk_setting *
@@ -191,7 +190,7 @@ bk_setting_find(const char *name)
 const char *
 bk_setting_unknown(const char *name)
 {
-	static _Thread_local char why[320];
+	static thread_local char why[320];
 	const char *hint =
 	    bk_suggest(name, "", &bk_settings->name, sizeof(*bk_settings));
 

@@ -2,7 +2,6 @@
 #include "config/opt/suggest.h"
 
 #include <bsd/string.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -89,7 +88,7 @@ const char *
 bk_suggest(const char *typed, const char *prefix, const char *const *names,
     size_t size)
 {
-	static _Thread_local char text[256];
+	static thread_local char text[256];
 	const char *best[SUGGESTIONS_MAX];
 	size_t least = strlen(typed) >= LONG_NAME ? 3 : 2, n = 0;
 

@@ -6,8 +6,6 @@
 #ifndef BK_INETD_H
 #define BK_INETD_H
 
-#include <stdbool.h>
-
 /* Return whether standard input is a socket, and if so enable keepalive to
  * detect a dead peer. If standard error is the same socket, switch the log to
  * syslog, so that log lines do not reach the peer. If `keep` is true, the log

@@ -3,7 +3,6 @@
 #define BK_PEER_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 #define BK_PEER_NAME (INET6_ADDRSTRLEN + 10)
 

@@ -9,8 +9,6 @@
 #include "config/opt/opt.h"
 #include "loop/listen/listen.h"
 
-#include <stdbool.h>
-
 struct bk_sockets {
 	int fds[BK_LISTEN_MAX];
 	/* The address of each socket, such as "127.0.0.1:3181" or

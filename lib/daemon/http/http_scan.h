@@ -2,7 +2,6 @@
 #ifndef BK_HTTP_SCAN_H
 #define BK_HTTP_SCAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The limit on all headers together, and on a chunk-size line. */

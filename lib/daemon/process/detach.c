@@ -23,7 +23,8 @@
 static bool is_on_demand;
 
 /* The write fails if the client has already exited. */
-static void __attribute__((noreturn)) report(int status)
+[[noreturn]] static void
+report(int status)
 {
 	uint8_t byte = (uint8_t)status;
 

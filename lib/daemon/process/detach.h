@@ -2,8 +2,6 @@
 #ifndef BK_DETACH_H
 #define BK_DETACH_H
 
-#include <stdbool.h>
-
 /* Do nothing unless a client has spawned this process. Otherwise return in a new
  * process, which becomes the daemon. */
 void bk_daemon_detach_local(void);

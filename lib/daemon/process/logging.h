@@ -8,8 +8,6 @@
 
 #include "base/log/log.h"
 
-#include <stdbool.h>
-
 struct bk_logging_config {
 	bool quiet;  /* Log errors only. */
 	int verbose; /* If positive, also log debug lines. */

@@ -5,8 +5,6 @@
 #ifndef BK_PROCESS_H
 #define BK_PROCESS_H
 
-#include <stdbool.h>
-
 /* Fork, and return in the child. The parent exits 0 once the child calls
  * bk_daemon_ready(), or with the child's status if the child exits first. Exits
  * with EX_OSERR if the fork fails. Call this before creating any thread, loop

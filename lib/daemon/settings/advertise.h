@@ -2,7 +2,6 @@
 #ifndef BK_ADVERTISE_H
 #define BK_ADVERTISE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

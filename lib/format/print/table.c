@@ -14,7 +14,7 @@
 size_t
 bk_screen_fit(struct bk_bytes *text, size_t columns)
 {
-	static _Thread_local locale_t utf8;
+	static thread_local locale_t utf8;
 	locale_t previous;
 	size_t width = 0;
 

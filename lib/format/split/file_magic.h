@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 #define BK_FILE_MAGIC_SIZE 16 /* This many bytes identify every format. */
 
 /* Return the name of the compression format of a file that begins with `start`, such as

@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 enum bk_line_shape {
 	BK_LINE_EMPTY,
 	/* An indented line, or a line of a trace that is printed without indentation: a stack

@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 /* A compiled expression. Only one thread at a time may use it. */
 struct bk_regex;
 

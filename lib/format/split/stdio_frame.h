@@ -9,7 +9,6 @@
 #include "base/buf.h"
 #include "base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define BK_DELIM_MAX 16

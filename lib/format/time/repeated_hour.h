@@ -10,7 +10,6 @@
 #ifndef BK_REPEATED_HOUR_H
 #define BK_REPEATED_HOUR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The two readings of a time are first_ms and first_ms + shift_ms. */

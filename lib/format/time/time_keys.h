@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 /* Advance *rest, which begins as a whole line, to the value of the next such key.
  * Return the number of the key, or 0 at the end. A lower number is more specific.
  * The keys of nested objects and the text in strings are skipped. */

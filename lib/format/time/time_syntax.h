@@ -5,8 +5,6 @@
 #include "base/buf.h"
 #include "format/time/repeated_hour.h"
 
-#include <stdbool.h>
-
 #define BK_ZONE_SIZE 35
 /* Times that differ by no more than this are only slightly out of order. */
 #define BK_TIME_SLACK_MS 60000

@@ -4,8 +4,6 @@
 
 #include "base/buf.h"
 
-#include <stdbool.h>
-
 /* Return whether the lines of `text`, each of which ends with `delim`, have times of day
  * that no built-in format matches. A message that mentions one does not count. */
 bool bk_time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim);

@@ -14,7 +14,6 @@
 #include "base/buf.h"
 #include "loop/core/loop.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

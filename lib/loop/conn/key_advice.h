@@ -4,8 +4,6 @@
 
 #include "base/log/log.h"
 
-#include <stdbool.h>
-
 /* Note that this process uses a gate, whose keys and rights "bk-server admit" manages. */
 void bk_advise_admission(void);
 /* Return whether a refusal should name that command instead of a peers file. */

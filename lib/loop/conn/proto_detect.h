@@ -5,7 +5,6 @@
 #ifndef BK_PROTO_DETECT_H
 #define BK_PROTO_DETECT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BK_PROTO_DETECT_TEXT 128

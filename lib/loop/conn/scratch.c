@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <sys/mman.h>
 
-static _Thread_local struct bk_scratch *scratch;
+static thread_local struct bk_scratch *scratch;
 static pthread_key_t key;
 static bool has_key;
 

@@ -9,7 +9,6 @@
 #include "loop/core/loop.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -10,7 +10,6 @@
 
 #include "env/env.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_loop;

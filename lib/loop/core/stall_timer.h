@@ -11,7 +11,6 @@
 
 #include "loop/core/loop.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_stall_timer {

@@ -8,7 +8,6 @@
 #include "loop/core/loop.h"
 
 #include <bsd/sys/queue.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct bk_worker_thread;

@@ -7,7 +7,6 @@
 
 #include "loop/core/loop.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define BK_LISTEN_MAX 16

@@ -9,7 +9,6 @@
 #include "env/env.h"
 
 #include <bsd/sys/queue.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef BK_METER_H
 #define BK_METER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

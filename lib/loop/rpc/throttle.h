@@ -18,8 +18,6 @@
 
 #include "loop/rpc/meter.h"
 
-#include <stdbool.h>
-
 struct bk_throttle;
 
 /* What a client's connections have in common. A zeroed struct sets no limits. */

@@ -12,7 +12,6 @@
 #include "base/status.h"
 #include "crypto/digest.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,7 @@
 
 #define NUMBER_OF(name) BK__LEDGER_METADATA_FORMAT__##name
 
-_Static_assert((int)BK_LEDGER_OPEN == (int)NUMBER_OF(STATE__OPEN) &&
+static_assert((int)BK_LEDGER_OPEN == (int)NUMBER_OF(STATE__OPEN) &&
 	(int)BK_LEDGER_IN_RECOVERY == (int)NUMBER_OF(STATE__IN_RECOVERY) &&
 	(int)BK_LEDGER_CLOSED == (int)NUMBER_OF(STATE__CLOSED) &&
 	(int)BK_DIGEST_CRC32 == (int)NUMBER_OF(DIGEST_TYPE__CRC32) &&

@@ -10,8 +10,6 @@
 #include "base/buf.h"
 #include "base/status.h"
 
-#include <stdbool.h>
-
 /* Consume the next line of `text` and copy it, without its newline, into
  * `line`. Return false if there is no complete line, or if the line is too long
  * or contains a NUL. */

@@ -11,7 +11,6 @@
 
 #include "base/status.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define BK_LEARNT_DIR "learnt-servers"

@@ -30,7 +30,7 @@
  * 32-bit process has less address space, and uses 1 GiB. */
 #define MAP_SIZE ((size_t)1 << (SIZE_MAX > UINT32_MAX ? 40 : 30))
 #define MAP_SIZE_MIN ((size_t)1 << 26)
-_Static_assert(MAP_SIZE >= MAP_SIZE_MIN, "the map size must fit in size_t");
+static_assert(MAP_SIZE >= MAP_SIZE_MIN, "the map size must fit in size_t");
 /* The size of LMDB's lock file with the default of 126 reader slots. */
 #define LOCK_FILE_SIZE 8192
 #define NEW_DATA_FILE "data.new"
@@ -38,7 +38,7 @@ _Static_assert(MAP_SIZE >= MAP_SIZE_MIN, "the map size must fit in size_t");
  * free. */
 #define FREE_BYTES_MIN (1U << 20)
 
-static _Thread_local char why_text[512];
+static thread_local char why_text[512];
 
 enum bk_status
 bk_lmdb_refuse(const char **why, enum bk_status status, const char *fmt, ...)

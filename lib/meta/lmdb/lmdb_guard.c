@@ -10,7 +10,6 @@
 
 #include <limits.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -19,7 +18,7 @@ static const int signals[] = {SIGSEGV, SIGBUS, SIGABRT};
 
 #define NSIGNALS (sizeof(signals) / sizeof(signals[0]))
 
-static _Thread_local const char *volatile active_dir;
+static thread_local const char *volatile active_dir;
 static struct sigaction previous[NSIGNALS];
 static bk_lmdb_crash_fn *on_crash;
 static void *on_crash_arg;

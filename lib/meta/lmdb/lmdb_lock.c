@@ -171,7 +171,7 @@ bk_lmdb_find_writer(const char *dir)
 const char *
 bk_lmdb_lock_owner(struct bk_lmdb *store)
 {
-	static _Thread_local char text[64];
+	static thread_local char text[64];
 	pid_t pid = locking_process(store->writer_fd);
 	struct bk_process p;
 	bool is_stopped;

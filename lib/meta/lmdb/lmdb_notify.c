@@ -19,7 +19,7 @@ struct bk_lmdb_notify {
 static void
 readable(void *arg, int fd, int what)
 {
-	_Alignas(struct inotify_event) char buf[4096];
+	alignas(struct inotify_event) char buf[4096];
 	struct bk_lmdb_notify *n = arg;
 	bk_timer_cb *changed = n->changed, *died = n->died;
 	bool has_changed = false, has_died = false;

@@ -103,7 +103,7 @@ bk_lmdb_fail_if_moved(struct meta_lmdb *m)
 static const char *
 batch_reason(struct meta_lmdb *m)
 {
-	static _Thread_local char reason[600];
+	static thread_local char reason[600];
 	const char *what = bk_status_brief(m->batch.status);
 
 	if (m->batch.status == BK_EHELD)

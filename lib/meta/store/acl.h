@@ -28,8 +28,8 @@ struct bk_acl_entry {
 };
 
 #define BK_ACL_EACH(e, acl) \
-	for (const struct bk_acl_entry *e = bk_acl_next(acl, NULL); e != NULL; \
-	     e = bk_acl_next(acl, e))
+	for (const struct bk_acl_entry *(e) = bk_acl_next(acl, NULL); \
+	     (e) != NULL; (e) = bk_acl_next(acl, e))
 /* Return the entry after `e`, the first one if `e` is NULL, or NULL at the
  * end. */
 const struct bk_acl_entry *bk_acl_next(struct bk_bytes acl,

@@ -15,7 +15,7 @@
 
 #define LINE_MAX_BYTES 1024
 
-static _Thread_local char why_text[512];
+static thread_local char why_text[512];
 
 static const char *
 check_file(const struct stat *st, const char *line)

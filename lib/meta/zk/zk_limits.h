@@ -9,7 +9,6 @@
 #ifndef BK_ZK_LIMITS_H
 #define BK_ZK_LIMITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Limit on the total path length of a session's ephemeral nodes. It is a

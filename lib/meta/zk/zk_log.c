@@ -45,7 +45,7 @@ hash_text(const char *text, size_t len)
 static struct recent_message *
 find_slot(uint64_t hash)
 {
-	static _Thread_local struct recent_message memory[REMEMBERED];
+	static thread_local struct recent_message memory[REMEMBERED];
 	struct recent_message *oldest = &memory[0];
 
 	for (size_t i = 0; i < REMEMBERED; i++) {

@@ -5,7 +5,7 @@
 #include "wire/hedwig/hedwig_consumer.h"
 #include "wire/hedwig/hedwig_fields.h"
 
-_Static_assert(((F_MSG_RECIPIENT << 3 | BK_PB_BYTES | 0x80) & 0xff) ==
+static_assert(((F_MSG_RECIPIENT << 3 | BK_PB_BYTES | 0x80) & 0xff) ==
 	BK_HUB_RECIPIENT_BYTE,
     "the byte begins the tag of the recipient's field");
 

@@ -5,7 +5,6 @@
  * twice, so that the second block reuses memory that was zeroed and freed.
  */
 #include <err.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -58,7 +57,7 @@ size_t
 ZSTD_decompressDCtx(ZSTD_DCtx *dctx, void *dst, size_t dstCapacity,
     const void *src, size_t srcSize)
 {
-	__typeof__(ZSTD_decompressDCtx) *real;
+	typeof(ZSTD_decompressDCtx) *real;
 	const char *path = getenv("UNZIP_FILE");
 	struct rusage usage;
 	int fd;

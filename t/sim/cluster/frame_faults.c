@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <sys/uio.h>
 
-__typeof__(bk_inq_read) __wrap_bk_inq_read, __real_bk_inq_read;
-__typeof__(bk_inq_resume) __wrap_bk_inq_resume, __real_bk_inq_resume;
-__typeof__(bk_inq_discard) __wrap_bk_inq_discard;
+typeof(bk_inq_read) __wrap_bk_inq_read, __real_bk_inq_read;
+typeof(bk_inq_resume) __wrap_bk_inq_resume, __real_bk_inq_resume;
+typeof(bk_inq_discard) __wrap_bk_inq_discard;
 
 /* The delivery of the frames of one read. */
 struct delivery {

@@ -1,6 +1,7 @@
 /* disk.c - implements fs.h in memory, with the events that inotify would report. */
 #include "t/sim/histories/world.h"
 
+#include "base/file/path.h"
 #include "base/os/clock.h"
 
 #include <assert.h>
@@ -70,7 +71,7 @@ notify(struct disk_file *f, uint32_t mask)
 		return;
 	if (mask != IN_MODIFY && mask != IN_ATTRIB)
 		disk.changed[e.wd] = f->info.ctime;
-	(void)strlcpy(e.name, basename(f->path), sizeof(e.name));
+	(void)strlcpy(e.name, bk_base_name(f->path), sizeof(e.name));
 	if (disk.trace)
 		printf("#       %.3f s: event %#x, %s, inode %d, %d bytes\n",
 		    (double)bk_clock_now() / BK_SECOND, mask, e.name,
@@ -326,7 +327,7 @@ fs_list(const char *path,
 	loop_count_call();
 	for (struct disk_file *f = disk.files; f < disk.files + FILES; f++)
 		if (*f->path != '\0' && parent_of(f) == directory &&
-		    each(arg, basename(f->path), &f->info) == -1)
+		    each(arg, bk_base_name(f->path), &f->info) == -1)
 			return (-1);
 	errno = ENOENT;
 	return (directory != -1 ? 0 : -1);

@@ -20,7 +20,6 @@
 #ifndef T_HISTORIES_HISTORY_H
 #define T_HISTORIES_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

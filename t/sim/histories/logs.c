@@ -344,9 +344,9 @@ work(void *arg)
 
 /* The reader's feed is the shipper itself. */
 
-__typeof__(bk_ingest_pending) __wrap_bk_ingest_pending;
-__typeof__(bk_ingest_resume) __wrap_bk_ingest_resume;
-__typeof__(bk_ingest_discard) __wrap_bk_ingest_discard;
+typeof(bk_ingest_pending) __wrap_bk_ingest_pending;
+typeof(bk_ingest_resume) __wrap_bk_ingest_resume;
+typeof(bk_ingest_discard) __wrap_bk_ingest_discard;
 
 struct bk_pending_items *
 __wrap_bk_ingest_pending(const struct bk_ingest *feed)

@@ -41,7 +41,7 @@ static struct process {
 static TAILQ_HEAD(, bk_timer) timers = TAILQ_HEAD_INITIALIZER(timers);
 static int64_t now;
 
-#define WRAP(name) __typeof__(name) __wrap_##name
+#define WRAP(name) typeof(name) __wrap_##name
 
 WRAP(bk_clock_now);
 WRAP(bk_wall_ms);

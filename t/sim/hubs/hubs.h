@@ -15,7 +15,6 @@
 #ifndef T_HUBS_H
 #define T_HUBS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The arguments and the result are as for scenario_run(). */

@@ -19,7 +19,7 @@
 #define RETAINED 2
 
 #define FOREACH(p, array, n) \
-	for (__typeof__(*(array)) *(p) = (array); (p) < (array) + (n); (p)++)
+	for (typeof(*(array)) *(p) = (array); (p) < (array) + (n); (p)++)
 
 /* A machine that runs a hub. */
 struct hub_host {

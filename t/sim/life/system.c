@@ -10,8 +10,8 @@
 
 struct bk_trust;
 
-__typeof__(bk_blocking_task_new) __wrap_bk_blocking_task_new;
-__typeof__(bk_blocking_task_free) __wrap_bk_blocking_task_free;
+typeof(bk_blocking_task_new) __wrap_bk_blocking_task_new;
+typeof(bk_blocking_task_free) __wrap_bk_blocking_task_free;
 int __wrap_bk_trust_config_open(struct bk_trust **trust);
 void __wrap_bk_log_summarize(void);
 void *__real_mmap(void *at, size_t len, int prot, int flags, int fd,

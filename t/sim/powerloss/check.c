@@ -173,7 +173,7 @@ open_store(struct opened *o, const struct bookie_dirs *dirs)
 	    .low_mark = 0.99,
 	};
 	struct store_replay replay;
-	const char *why;
+	const char *why = "out of memory";
 
 	*o = (struct opened){.loop = bk_loop_new()};
 	if (o->loop == NULL ||

@@ -5,7 +5,6 @@
 #ifndef T_POWERLOSS_REBUILD_H
 #define T_POWERLOSS_REBUILD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef T_RETRY_H
 #define T_RETRY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,7 @@ load ../../lib/shell/common
 	[ "$(uname -m)" != x86_64 ] || extras+=(-fcf-protection=full)
 	for extra in "${extras[@]}"; do
 		# shellcheck disable=SC2046,SC2086 # lists of options
-		cc -std=c11 -D_GNU_SOURCE -I"$top/lib" -I"$top" -I"$build/gen" \
+		cc -std=c23 -D_GNU_SOURCE -I"$top/lib" -I"$top" -I"$build/gen" \
 		    $hardening "$extra" -o fiber "$top"/t/unit/env/fiber.c \
 		    "$top"/lib/env/{context,fiber}.c "$build"/{t/sim.a,libbkprivate.a} \
 		    $(pkg-config --libs libevent_core libbsd libsodium)

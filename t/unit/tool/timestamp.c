@@ -55,8 +55,8 @@ test_relative(void)
 	tap_case("a duration counts back from now, or ahead with + or 'in'");
 	EACH(parses, "2026-12-26T23:30:00.250Z", "now", " NOW\r\n", "0s");
 	EACH(parses, "2026-12-26T23:20:00.250Z", "10m", "-10m", "10 min",
-	    "10 Minutes AGO", "600s ago", "now-10m", "now - 10m", u8"\u221210m",
-	    u8"10\u00a0minutes\t ago");
+	    "10 Minutes AGO", "600s ago", "now-10m", "now - 10m", "\u221210m",
+	    "10\u00a0minutes\t ago");
 	EACH(parses, "2026-12-26T22:00:00.250Z", "1h30m", "1.5h",
 	    "1 hour 30 minutes ago");
 	EACH(parses, "2026-12-26T22:30:00.250Z", "an hour ago", "1H");

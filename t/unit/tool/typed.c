@@ -42,13 +42,12 @@ test_lines(void)
 {
 	tap_case("text is split into lines in every supported encoding");
 	reads(BYTES("a\r\n\r\nb\rc\nd"), "1:a|3:b|4:c|5:d|");
-	reads(BYTES(u8"\ufeff# x\n\u00a0voil\u00e0\u00a0\n"),
-	    u8"2:voil\u00e0|");
+	reads(BYTES("\ufeff# x\n\u00a0voil\u00e0\u00a0\n"), "2:voil\u00e0|");
 	reads(BYTES("a='x # y' # it's\nb it's # isn't"),
 	    "1:a='x # y'|2:b it's|");
 	reads(BYTES("\xff\xfex\0\r\0\n\0\x0a\x01\xac\x20"),
-	    u8"1:x|2:\u010a\u20ac|");
-	reads(BYTES("\xfe\xff\xd8\x3d\xde\0\0\n"), u8"1:\U0001f600|");
+	    "1:x|2:\u010a\u20ac|");
+	reads(BYTES("\xfe\xff\xd8\x3d\xde\0\0\n"), "1:\U0001f600|");
 	reads(BYTES("\xfe\xff\xd8\x3d\0x"), "!");
 	reads(BYTES("\xfe\xff\xde\0\0x"), "!");
 	reads(BYTES("\xfe\xff\0x\0\n\xd8\x3d"), "1:x|!");
@@ -83,7 +82,7 @@ test_values(void)
 	} cases[] = {
 	    {bk_parse_size, "10MB", 10 << 20, NULL},
 	    {bk_parse_size, " 10 MiB\r", 10 << 20, NULL},
-	    {bk_parse_size, u8"10\u00a0mb", 10 << 20, NULL},
+	    {bk_parse_size, "10\u00a0mb", 10 << 20, NULL},
 	    {bk_parse_size, "1.5G", 3 << 29, NULL},
 	    {bk_parse_size, ".1k", 102, NULL},
 	    {bk_parse_size, "9223372036854775807 bytes", INT64_MAX, NULL},

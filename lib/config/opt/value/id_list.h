@@ -4,7 +4,6 @@
 
 #include "base/id_set.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +43,7 @@ static const struct unit sizes[] = {
 
 static const struct unit times[] = {
     {"ns", 1, "ns nsec nanosecond nanoseconds"},
-    {"us", 1000, u8"us \u00b5s \u03bcs usec microsecond microseconds"},
+    {"us", 1000, "us \u00b5s \u03bcs usec microsecond microseconds"},
     {"ms", 1000000, "ms msec msecs millis millisecond milliseconds"},
     {"s", SECOND, "s sec secs second seconds"},
     {"min", 60 * SECOND, "m min mins minute minutes"},
@@ -127,14 +128,12 @@ scale_term(const struct term *t, int64_t scale, int64_t *sum, const char **why)
 	int64_t n = 0, part = 0;
 
 	for (size_t i = 0; i < t->nwhole; i++)
-		if (__builtin_mul_overflow(n, 10, &n) ||
-		    __builtin_add_overflow(n, t->whole[i] - '0', &n))
+		if (ckd_mul(&n, n, 10) || ckd_add(&n, n, t->whole[i] - '0'))
 			return (refuse(why, TOO_LARGE));
 	for (size_t i = t->nfraction; i-- > 0;)
 		part = (part + (t->fraction[i] - '0') * scale) / 10;
-	if (__builtin_mul_overflow(n, scale, &n) ||
-	    __builtin_add_overflow(n, part, &n) ||
-	    __builtin_add_overflow(*sum, n, sum))
+	if (ckd_mul(&n, n, scale) || ckd_add(&n, n, part) ||
+	    ckd_add(sum, *sum, n))
 		return (refuse(why, TOO_LARGE));
 	/* Reject a nonzero value that rounds down to 0, because 0 often means
 	 * "no limit". */

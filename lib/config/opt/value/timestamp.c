@@ -20,12 +20,12 @@
 #define NO_MONTH 13
 #define NS_PER_MS 1000000
 #define DIGITS "0123456789"
-#define MINUS_SIGN u8"\u2212"
+#define MINUS_SIGN "\u2212"
 /* The most digits that are accepted in a Unix time in seconds. A longer number
  * would be after the year 5000. */
 #define EPOCH_DIGITS_MAX 11
 
-static _Thread_local char problem[160];
+static thread_local char problem[160];
 
 static int
 refuse(const char **why, const char *reason)

@@ -5,7 +5,6 @@
 #ifndef BK_TIMESTAMP_H
 #define BK_TIMESTAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Set *ms to the Unix time that `text` specifies, rounded down to milliseconds.

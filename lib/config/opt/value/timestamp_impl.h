@@ -2,7 +2,6 @@
 #ifndef BK_TIMESTAMP_IMPL_H
 #define BK_TIMESTAMP_IMPL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct bk_date_fields {

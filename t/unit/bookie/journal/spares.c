@@ -22,7 +22,7 @@ static atomic_int pauses;
 static atomic_bool is_refilled;
 /* Only the thread that prepares segments sets these flags. take_at_unlock makes
  * it call take() when it next releases a mutex. */
-static _Thread_local bool take_at_unlock, has_taken;
+static thread_local bool take_at_unlock, has_taken;
 
 static bool
 has_spare(void)

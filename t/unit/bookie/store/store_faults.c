@@ -41,7 +41,8 @@ struct model {
 static struct model *model;
 static struct store_fixture f;
 
-static void __attribute__((noreturn)) end_child(void)
+[[noreturn]] static void
+end_child(void)
 {
 	model->was_hit = disk_fault_failed() > 0;
 	_exit(0);

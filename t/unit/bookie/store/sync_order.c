@@ -30,8 +30,8 @@ static char dirty[DIRTY_MAX][NAME_SIZE]; /* The names with unsynced changes. */
 static char violation[3 * NAME_SIZE];
 static char trace[4096];    /* The first calls since the last reset. */
 static const char *failing; /* The syncs of files with this suffix fail. */
-static _Thread_local char awaited[NAME_SIZE];
-static _Thread_local bool follows_batch;
+static thread_local char awaited[NAME_SIZE];
+static thread_local bool follows_batch;
 
 static const char *
 name_of(const char *path)
