@@ -6,13 +6,13 @@ confluent_kafka_version=2.16.2
 nats_py_version=2.17.0
 
 install_python_peer() {
-	PIP_ROOT_USER_ACTION=ignore /usr/bin/python3 -m pip -q install --only-binary :all: \
+	PIP_ROOT_USER_ACTION=ignore python3 -m pip -q install --only-binary :all: \
 	    --target "$dir/site" "$1" >&2 || die "pip cannot download $1"
 }
 
 # python_row TASK NAME: runs both clients on the log or topic NAME.
 python_row() {
-	local client=(/usr/bin/python3 -B t/bench/python_client.py "$1" "$dir/lines" "$2")
+	local client=(python3 -B t/bench/python_client.py "$1" "$dir/lines" "$2")
 	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
 	compare "CPU us to $1 a line in Python" confluent-kafka "$("${client[@]}")" \
 	    "$("${client[@]}" "$broker")" "<= 1"
@@ -44,7 +44,7 @@ measure_python() {
 # python_job_rate CLIENT JOBS WINDOW: fills a new topic, and runs the client on it.
 python_job_rate() {
 	local topic=jobs-$1-$3-$round
-	local worker=(/usr/bin/python3 -B t/bench/python_worker.py "$1" "$topic" "$2" "$3")
+	local worker=(python3 -B t/bench/python_worker.py "$1" "$topic" "$2" "$3")
 	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
 	if [[ $1 == push || $1 == pull ]]; then
 		jetstream create "$topic" >&2 && jetstream publish "$topic" <"$dir/jobs" >&2 &&

@@ -19,7 +19,7 @@ its client, and omits the classes whose names start with "Later".
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <folder>${bookkeeper}</folder>
     <mdep.outputFile>${project.build.directory}/classpath</mdep.outputFile>
   </properties>
@@ -44,7 +44,7 @@ its client, and omits the classes whose names start with "Later".
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
         <configuration>
           <showWarnings>true</showWarnings>
           <compilerArgs>
@@ -59,7 +59,7 @@ its client, and omits the classes whose names start with "Later".
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>
@@ -110,12 +110,12 @@ its client, and omits the classes whose names start with "Later".
         <bookkeeper>4.10.0</bookkeeper>
         <others>%regex[^(?!old/|harness/).*]</others>
       </properties>
-      <!-- The default ZooKeeper 3.4 client cannot connect on Java 17. -->
+      <!-- The default ZooKeeper 3.4 client cannot connect on a current Java. -->
       <dependencies>
         <dependency>
           <groupId>org.apache.zookeeper</groupId>
           <artifactId>zookeeper</artifactId>
-          <version>3.9.3</version>
+          <version>3.9.6</version>
         </dependency>
       </dependencies>
     </profile>
@@ -129,7 +129,7 @@ its client, and omits the classes whose names start with "Later".
         <dependency>
           <groupId>org.apache.zookeeper</groupId>
           <artifactId>zookeeper</artifactId>
-          <version>3.9.3</version>
+          <version>3.9.6</version>
         </dependency>
       </dependencies>
     </profile>

@@ -1,3 +1,3 @@
 module bk.example/bk
 
-go 1.19
+go 1.27

@@ -166,8 +166,8 @@ def run_episode(rng: random.Random, site: Site, clients: Clients, fault: int) ->
     if rng.random() < 0.75:
         steps += [lambda: await_exclusion(machine), lambda: clients.use_all(rng)]
     steps += [lambda: end(machine)]
-    for action in lambda: site.renew_key(key), site.change_conditions:
-        steps.insert(rng.randint(0, len(steps)), action)
+    steps.insert(rng.randint(0, len(steps)), lambda: site.renew_key(key))
+    steps.insert(rng.randint(0, len(steps)), site.change_conditions)
     for action in steps:
         action()
     clients.use_all(rng)

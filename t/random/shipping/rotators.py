@@ -14,17 +14,15 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
 from datetime import datetime, timedelta
 from pathlib import Path
-from typing import TypeVar
 
 from process import Process, output_of, step, wait_until
 
-T = TypeVar("T")
 
 LOGS = Path("logs").absolute()
 MANY = 99
 
 
-def cycle(seed: int, choices: Sequence[T]) -> T:
+def cycle[T](seed: int, choices: Sequence[T]) -> T:
     return choices[seed % len(choices)]
 
 

@@ -10,17 +10,14 @@ load ../../lib/shell/library
 
 setup_file() {
 	install_library "$BATS_FILE_TMPDIR/prefix"
-	export PATH=/usr/lib/go/bin:$PATH GOCACHE=$build/go GOPROXY=off GOFLAGS=-buildvcs=false
+	export GOCACHE=$build/go GOPROXY=off GOFLAGS=-buildvcs=false
 	export CHECKOUT=$BATS_FILE_TMPDIR/checkout readme=$top/lib/api/go/README.md
 	# Go's cache does not notice a change of bk.h, but it compiles a new folder afresh.
 	mkdir -p "$CHECKOUT/lib/api" "$CHECKOUT/t/system/libbk"
 	cp -r "$top/lib/api/go" "$CHECKOUT/lib/api"
 	cp -r "$top/t/system/libbk/bindings" "$CHECKOUT/t/system/libbk"
-	# Since Go 1.21, cgo's complete pointer checks are selected at build time.
-	case $(go env GOVERSION) in
-	go1.19* | go1.20*) export GODEBUG=cgocheck=2 ;;
-	*) export GOEXPERIMENT=cgocheck2 ;;
-	esac
+	# This enables cgo's complete pointer checks.
+	export GOEXPERIMENT=cgocheck2
 	(cd "$CHECKOUT/t/system/libbk/bindings/queues" &&
 	    go test -c -vet=off -o "$BATS_FILE_TMPDIR/tests")
 }

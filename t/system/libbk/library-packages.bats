@@ -20,17 +20,16 @@ setup_file() {
 	git -C "$CHECKOUT" -c user.name=test -c user.email=test@example.org commit -qm test
 	pip wheel --wheel-dir "$BATS_FILE_TMPDIR" "$CHECKOUT/lib/api/python"
 	pip install --target "$PYTHONPATH" "$BATS_FILE_TMPDIR"/bk-*-py3-none-any.whl
-	# Debian's Go compiles its standard library much faster than later versions do.
-	export PATH=/usr/lib/go/bin:$PATH GOCACHE=$build/go GOPROXY=off GOFLAGS=-buildvcs=false
+	export GOCACHE=$build/go GOPROXY=off GOFLAGS=-buildvcs=false
 	go_scenario=$BATS_FILE_TMPDIR/scenario
 	export go_scenario python_scenario=$CHECKOUT/t/system/libbk/bindings/use_package.py
 	export bindings=$CHECKOUT/t/system/libbk/bindings
 	(cd "$CHECKOUT/t/system/libbk/bindings" && go build -o "$go_scenario")
 }
 
-# Debian's pip builds with Debian's setuptools, so it needs no network.
+# This pip builds with the setuptools beside it, so it needs no network.
 pip() {
-	/usr/bin/python3 -m pip -q --isolated "$1" --no-index --no-build-isolation \
+	"$top/build/venv/bin/python3" -m pip -q --isolated "$1" --no-index --no-build-isolation \
 	    --no-cache-dir "${@:2}"
 }
 

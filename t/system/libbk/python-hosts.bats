@@ -7,8 +7,8 @@ load ../../lib/shell/common
 load ../../lib/shell/library
 load ../../lib/shell/scenario
 
-# Only Debian's interpreter finds Debian's packages.
-python=${HOST_PYTHON:-/usr/bin/python3}
+# This interpreter finds the packages of .ci/requirements.txt.
+python=$top/build/venv/bin/python3
 bindings=$top/t/system/libbk/bindings
 readme=$top/lib/api/python/README.md
 

@@ -6,8 +6,8 @@
 load ../../lib/shell/common
 load ../../lib/shell/library
 
-# Only Debian's interpreter finds gevent and eventlet.
-python=${HOST_PYTHON:-/usr/bin/python3}
+# This interpreter finds gevent and eventlet.
+python=$top/build/venv/bin/python3
 readme=$top/lib/api/python/README.md
 
 start_servers() {

@@ -11,7 +11,7 @@ from ._appender import Appender, LedgerAppender
 from ._calls import Interrupter, this_thread
 from ._diagnostics import forwarder
 from ._errors import InvalidError
-from ._handle import H, Handle, halt_if_terminating
+from ._handle import Handle, halt_if_terminating
 from ._items import Position
 from ._library import (
     FENCE,
@@ -39,7 +39,7 @@ def pattern_flag(pattern: bool) -> int:
     return pattern * PATTERN
 
 
-def open_handle(handle: H, call: Callable[[], None]) -> H:
+def open_handle[H: Handle](handle: H, call: Callable[[], None]) -> H:
     """Start what an open handle needs, and make the call that opens it."""
     _exit.register()
     exclude_calling_handler()
@@ -78,7 +78,7 @@ class Connection(Handle):
         function: Callable[..., int] = getattr(libbk, name)
         self._block(lambda: function(self._pointer, *arguments))
 
-    def _open(self, handle: H, name: str, *arguments: object) -> H:
+    def _open[H: Handle](self, handle: H, name: str, *arguments: object) -> H:
         return open_handle(
             handle, lambda: self._call(name, *arguments, byref(handle._pointer)))
 

@@ -170,7 +170,7 @@ class Mailbox(Watcher):
         super().__init__(scheduler, self.channel.reader)
 
 
-mailboxes: "weakref.WeakValueDictionary[object, Mailbox]" = weakref.WeakValueDictionary()
+mailboxes: weakref.WeakValueDictionary[object, Mailbox] = weakref.WeakValueDictionary()
 
 
 def mailbox_of(scheduler: Scheduler) -> Mailbox:

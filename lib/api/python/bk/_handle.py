@@ -9,7 +9,7 @@ import weakref
 from collections.abc import Callable
 from ctypes import byref, c_int, c_void_p
 from functools import partial
-from typing import TypeVar
+from typing import Self
 
 from . import _greenlets, _native, _services
 from ._calls import FOREVER, SLICE, Interrupter, Task, next_slice, this_thread
@@ -23,15 +23,14 @@ from ._records import exclude_calling_handler, report
 CLOSED = "the handle is closed"
 INHERITED = "the handle was opened before a fork; connect again in the child"
 
-H = TypeVar("H", bound="Handle")
 
-handles: "weakref.WeakValueDictionary[int, Handle]" = weakref.WeakValueDictionary()
+handles: weakref.WeakValueDictionary[int, Handle] = weakref.WeakValueDictionary()
 freeing: set[object] = set()  # One token for each handle that is being freed.
 discarding: dict[Task, float] = {}  # The closes that finalizers began, with deadlines.
 sleepers: dict[Interrupter, int] = {}  # The idle threads, with the ids of their handles.
 
 
-def open_handles() -> list["Handle"]:
+def open_handles() -> list[Handle]:
     return [handle for reference in handles.valuerefs()
             if (handle := reference()) and handle._pointer]
 
@@ -292,7 +291,7 @@ class Handle:
             grace.finish(deadline)
             halt_if_terminating()
 
-    def __enter__(self: H) -> H:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, kind: type[BaseException] | None,

@@ -1,7 +1,7 @@
 """Runs the application's handler for jobs, on the calling thread or on several."""
 
+import annotationlib
 import inspect
-import sys
 import threading
 import time
 from collections.abc import Callable
@@ -27,11 +27,10 @@ def check_handler(handler: Callable[[Any], object]) -> None:
     """Refuse a handler that would use up the tries of all jobs without running."""
     if not callable(handler):
         raise TypeError(f"the handler is not callable: {handler!r}")
-    options: dict[str, Any] = {"follow_wrapped": False}
-    if sys.version_info >= (3, 14):  # Annotations may use names that are not defined.
-        options["annotation_format"] = __import__("annotationlib").Format.STRING
     try:
-        signature = inspect.signature(handler, **options)
+        # Annotations may use names that are not defined.
+        signature = inspect.signature(handler, follow_wrapped=False,
+                                      annotation_format=annotationlib.Format.STRING)
     except Exception:
         return  # A built-in function may have no signature, and an annotation may fail.
     try:

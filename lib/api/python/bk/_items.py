@@ -1,7 +1,7 @@
 """Entries, messages and their positions."""
 
 import os
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from struct import Struct
 from typing import Any, NamedTuple
 
@@ -9,7 +9,7 @@ RawHeaders = tuple[tuple[bytes, bytes], ...]
 Details = tuple[bytes, bytes, int, RawHeaders]  # The topic, region, tries and headers.
 
 NO_DETAILS: Details = b"", b"", 0, ()
-EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 NUMBER = Struct("<Q")
 
 new_tuple: Any = tuple.__new__
@@ -44,7 +44,7 @@ class Position(NamedTuple):
     ledger: int
     entry: int
 
-    def next(self) -> "Position":
+    def next(self) -> Position:
         """Return the position from which reading continues after this entry."""
         return Position(self.ledger, self.entry + 1)
 

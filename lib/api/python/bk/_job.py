@@ -6,7 +6,7 @@ from collections.abc import Callable
 from ctypes import POINTER, Structure, c_char, c_int64, c_size_t, c_uint64, c_void_p
 from datetime import datetime
 from operator import attrgetter
-from typing import Any, Generic, TypeVar, cast
+from typing import Self, cast
 
 from ._errors import Error, InvalidError, StaleError
 from ._failures import is_failure, is_unrequested_exit
@@ -18,9 +18,6 @@ from ._records import RecordSource, describe
 from ._settings import Duration, duration_ms
 
 IS_FINISHED = "another try has finished"  # This is part of an error text of libbk.
-
-A = TypeVar("A")
-J = TypeVar("J", bound="BaseJob[Any]")
 
 
 class CJob(Structure):
@@ -45,7 +42,7 @@ class JobSource(Handle):
         self._failures = RecordSource()
 
 
-class BaseJob(Generic[A]):
+class BaseJob[A]:
     """What the jobs of bk and bk.aio have in common. An answer returns an A."""
 
     data: bytes
@@ -181,7 +178,7 @@ class BaseJob(Generic[A]):
                 self._worker._failures.log(f"job {self.id} of {self.topic!r} was not "
                                            f"acknowledged, and may run again: {error}")
 
-    def __enter__(self: J) -> J:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, kind: type[BaseException] | None,

@@ -125,7 +125,7 @@ def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
     if not table:
         return ()
     check(result)
-    counts = memoryview(table).cast("N")[::RUN_SIZE // sizeof(c_size_t)]
+    counts = memoryview(table).cast("L")[::RUN_SIZE // sizeof(c_size_t)]  # A size_t.
     numbers, step = memoryview(table).cast("Q"), RUN_SIZE // 8
     offsets, sizes = numbers[step - 2::step], numbers[step - 1::step].tolist()
     total = sum(sizes)
@@ -150,4 +150,4 @@ def batch_positions(subscription: c_void_p) -> Iterable[MessagePosition]:
         return repeat(positions[0])
     if sum(counts) == len(positions):
         return positions
-    return chain.from_iterable(map(repeat, positions, counts))
+    return chain.from_iterable(map(repeat, positions, counts, strict=False))

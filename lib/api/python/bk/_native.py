@@ -56,7 +56,7 @@ def sleep(seconds: float) -> None:
 def start_without_signals(start: Callable[[], object]) -> bool:
     """Call a function that starts a thread, so that this thread blocks all signals.
 
-    Return whether it has started. Python 3.12.0 to 3.12.2 start none in atexit.
+    Return whether it has started.
     """
     everything, before = SignalSet(), SignalSet()
     libc.sigfillset(everything)

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable, Iterator
 from ctypes import byref, c_int, c_uint64, c_void_p, sizeof
 from itertools import chain, compress, cycle, repeat, takewhile
 from operator import length_hint, methodcaller
-from typing import Any, NoReturn, TypeVar, cast
+from typing import Any, NoReturn, Self, cast
 
 from ._calls import FOREVER, deadline_after
 from ._errors import AgainError, EndError, Error, InvalidError, LostError
@@ -30,8 +30,6 @@ FIELDS, INFO_SIZE = 5, 40  # The numbers and the bytes in a struct bk_item_info.
 SMALL_ID_LIMIT = 2**30 - 1 if sizeof(c_void_p) == 8 else 0
 
 NO_ITEMS: Iterator[Item] = iter(())
-
-R = TypeVar("R", bound="Reader")
 
 
 def column(numbers: memoryview) -> Iterable[int]:
@@ -60,12 +58,12 @@ class Reader(Handle, chain[Item]):
     __slots__ = ("_decoded", "_items", "_quick_pointer", "_supply")
     _take: Callable[..., int]
 
-    def __new__(cls: type[R]) -> R:
+    def __new__(cls) -> Self:
         # A method __next__() would be slower than chain, which alternates between the
         # items of a batch and an empty iterator that fetches the next batch.
-        owner: list[R] = []
+        owner: list[Self] = []
         parts = map(getattr, cycle(owner), cycle(("_supply", "_refiller")))
-        self = cast(R, cls.from_iterable(takewhile(bool, parts)))
+        self = cast(Self, cls.from_iterable(takewhile(bool, parts)))
         owner.append(weakref.proxy(self))
         return self
 

@@ -3,11 +3,12 @@
 import inspect
 from collections.abc import Callable
 from ctypes import POINTER, byref
+from typing import Any
 
 from ._calls import deadline_after
 from ._errors import AgainError, EndError, Error, InvalidError
 from ._handlers import NEEDS_AIO, ThreadPool, check_handler, run_job
-from ._job import CJob, J, Job, JobSource
+from ._job import BaseJob, CJob, Job, JobSource
 from ._library import error_of, libbk, quick_take
 from ._records import report
 
@@ -69,7 +70,7 @@ class Worker(JobSource):
         self._wake_threads()
         self._wake_greenlets()
 
-    def __iter__(self) -> "Worker":
+    def __iter__(self) -> Worker:
         return self
 
     def __next__(self) -> Job:
@@ -87,7 +88,7 @@ class Worker(JobSource):
             self._has_stalled = True
             self._failures.log(f"{self._topic}: the loop is waiting: {cause}")
 
-    def _take(self, kind: type[J], timeout: float | None) -> J:
+    def _take[J: BaseJob[Any]](self, kind: type[J], timeout: float | None) -> J:
         # Jobs are taken singly, because taking one starts its try and its time limit.
         if self._is_stopped:
             raise EndError(STOPPED)

@@ -32,7 +32,7 @@ func main() {
 	options := bk.WorkOptions{Window: must(strconv.Atoi(os.Args[3]))}
 	ctx, stop := context.WithCancel(context.Background())
 	workers.Add(workerCount)
-	for i := 0; i < workerCount; i++ {
+	for range workerCount {
 		cluster := must(bk.Connect(ctx))
 		go func() {
 			defer workers.Done()

@@ -1,6 +1,6 @@
 module worker
 
-go 1.19
+go 1.27
 
 require bk.example/bk v0.0.0
 

@@ -27,21 +27,17 @@ func crowd(hub string) {
 	patient := must(bk.Connect(forever, "hub "+hub, "timeout 1h"))
 	ctx, cancel := context.WithCancel(forever)
 	var all sync.WaitGroup
-	spawn := func(call func()) {
-		all.Add(1)
-		go func() { call(); all.Done() }()
-	}
-	for i := 0; i < calls; i++ {
+	for i := range calls {
 		name := fmt.Sprint(i)
-		spawn(func() {
+		all.Go(func() {
 			if _, err := hasty.Publish(forever, "topic", nil); !errors.Is(err, bk.ErrUnknown) {
 				expect(err, bk.ErrNotStored)
 			}
 		})
-		spawn(func() { expect(errorOf(hasty.Subscribe(forever, "topic", name, 0)), bk.ErrUnavailable) })
-		spawn(func() { expect(errorOf(patient.Publish(ctx, "topic", nil)), context.Canceled) })
+		all.Go(func() { expect(errorOf(hasty.Subscribe(forever, "topic", name, 0)), bk.ErrUnavailable) })
+		all.Go(func() { expect(errorOf(patient.Publish(ctx, "topic", nil)), context.Canceled) })
 		if i < 40 {
-			spawn(func() { expect(patient.Unsubscribe(ctx, "topic", name), context.Canceled) })
+			all.Go(func() { expect(patient.Unsubscribe(ctx, "topic", name), context.Canceled) })
 		}
 	}
 	<-warned

@@ -156,7 +156,7 @@ def refusals() -> None:
 
 
 def annotations() -> None:
-    """Since Python 3.14, asking for a signature evaluates the annotations."""
+    """Asking for a signature evaluates the annotations."""
     class Handler:
         @property
         def __signature__(self) -> None:

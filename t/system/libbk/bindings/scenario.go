@@ -53,7 +53,7 @@ func appendConcurrently(a *bk.Appender, finished *sync.WaitGroup) {
 	var submitted sync.WaitGroup
 	submitted.Add(goroutines)
 	finished.Add(goroutines)
-	for i := 0; i < goroutines; i++ {
+	for range goroutines {
 		go func() {
 			defer finished.Done()
 			ticket := must(a.Submit(forever, make([]byte, 1000)))
@@ -120,7 +120,7 @@ func main() {
 
 	finished.Wait()
 	expect(a.Close(forever), nil)
-	for i := 0; i < goroutines*entriesEach; i++ {
+	for range goroutines * entriesEach {
 		must(stream.Next(forever))
 	}
 	if threads := pprof.Lookup("threadcreate").Count(); threads > goroutines/4 {

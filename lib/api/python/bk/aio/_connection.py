@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine, Generator
 from ctypes import byref, c_uint64
 from datetime import datetime
 from functools import partial, wraps
-from typing import Any, ParamSpec, TypeVar
+from typing import Any
 
 from .. import _connection, _exit, _native
 from .._diagnostics import forwarder
@@ -19,17 +19,14 @@ from .._messages import Headers, encode_message
 from .._records import exclude_calling_handler
 from .._settings import Duration, Setting
 from .._terminate import terminator
-from ._handles import Appender, H, Handle, LedgerAppender, Stream, Subscription
+from ._handles import Appender, Handle, LedgerAppender, Stream, Subscription
 from ._waiting import OTHER_LOOP, interruptibly
 from ._worker import Worker
 
 THREADS_MAX = 16  # The limit for each method of a connection.
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-class Opening(Coroutine[Any, Any, H]):
+class Opening[H: Handle[Any]](Coroutine[Any, Any, H]):
     """A coroutine that opens a handle. It also works in `async with`."""
 
     def __init__(self, coroutine: Coroutine[Any, Any, H]) -> None:
@@ -55,7 +52,8 @@ class Opening(Coroutine[Any, Any, H]):
         await self._handle.__aexit__(*error)
 
 
-def opens(function: Callable[P, Coroutine[Any, Any, H]]) -> Callable[P, Opening[H]]:
+def opens[**P, H: Handle[Any]](
+        function: Callable[P, Coroutine[Any, Any, H]]) -> Callable[P, Opening[H]]:
     @wraps(function)
     def wrapper(*arguments: P.args, **keywords: P.kwargs) -> Opening[H]:
         return Opening(function(*arguments, **keywords))
@@ -74,8 +72,8 @@ class Connection(Handle[_connection.Connection]):
         self._slots: dict[str, asyncio.Semaphore] = defaultdict(
             partial(asyncio.Semaphore, THREADS_MAX))
 
-    async def _call(self, method: Callable[P, T],
-                    *arguments: P.args, **keywords: P.kwargs) -> T:
+    async def _call[**P, T](self, method: Callable[P, T],
+                            *arguments: P.args, **keywords: P.kwargs) -> T:
         # The calls ahead of this one began earlier, so they also time out earlier.
         began = time.monotonic()
         async with self._slots[method.__name__]:
@@ -180,7 +178,7 @@ class Connection(Handle[_connection.Connection]):
             if self._stop_waiting(ticket.value):
                 blocking._hold(lambda: libbk.bk_publish_cancel(blocking._pointer, ticket))
 
-    def _stop_waiting(self, ticket: int) -> "asyncio.Future[int] | None":
+    def _stop_waiting(self, ticket: int) -> asyncio.Future[int] | None:
         outcome = self._publishing.pop(ticket, None)
         if outcome and not self._publishing:
             outcome.get_loop().remove_reader(self._watcher.descriptor)

@@ -25,7 +25,7 @@ CLEANUP_TIME = 1.0  # A cancelled handler is overdue if it continues for so many
 class TimeLimit:
     """Cancels the current task when its job has been unanswered for too long."""
 
-    def __init__(self, on_overdue: Callable[["asyncio.Task[None]"], None]) -> None:
+    def __init__(self, on_overdue: Callable[[asyncio.Task[None]], None]) -> None:
         self.task, self.on_overdue = asyncio.current_task(), on_overdue
         self.job: Job | None = None
         self.deadline, self.has_expired = 0.0, False
@@ -53,14 +53,14 @@ class TimeLimit:
             self.timer.cancel()
 
 
-class InContext(Generator[Any, Any, None]):
+class InContext(Generator[Any, Any]):
     """Runs a coroutine in its own context, but as a part of the task that awaits it."""
 
     def __init__(self, context: contextvars.Context,
                  coroutine: Coroutine[Any, Any, None]) -> None:
         self.run, self.coroutine = context.run, coroutine
 
-    def __await__(self) -> "InContext":
+    def __await__(self) -> InContext:
         return self
 
     def __getattr__(self, name: str) -> Any:
@@ -120,7 +120,7 @@ class TaskPool:
         self.tasks.add(task)
         task.add_done_callback(self.remove_task)
 
-    def remove_task(self, task: "asyncio.Task[None]") -> None:
+    def remove_task(self, task: asyncio.Task[None]) -> None:
         self.tasks.remove(task)
         if task in self.overdue:
             self.overdue.remove(task)
@@ -129,7 +129,7 @@ class TaskPool:
         elif self.tasks == self.overdue:
             wake(self.over)
 
-    def replace_overdue(self, task: "asyncio.Task[None]") -> None:
+    def replace_overdue(self, task: asyncio.Task[None]) -> None:
         if not self.replaces_overdue:
             return
         self.overdue.add(task)
@@ -198,7 +198,7 @@ class TaskPool:
             job._succeed()
 
 
-def force_end(task: "asyncio.Task[None]") -> None:
+def force_end(task: asyncio.Task[None]) -> None:
     """End a task that ignores cancellations, because asyncio.run() would wait for it."""
     if task.cancel():
         coroutine: Any = task.get_coro()

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Generator
 from ctypes import byref, c_int
 from datetime import datetime
 from functools import partial
-from typing import Any, Generic, TypeVar
+from typing import Self
 
 from .. import _appender, _handle, _reader
 from .._calls import deadline_after
@@ -22,13 +22,8 @@ from ._waiting import Watcher, cause_of, in_thread, wait_until, wake
 # A task that never has to wait lets the others run after about this many seconds.
 TURN = 0.005
 
-T = TypeVar("T")
-B = TypeVar("B", bound=_handle.Handle)
-R = TypeVar("R", bound=_reader.Reader)
-H = TypeVar("H", bound="Handle[Any]")
 
-
-class Handle(Generic[B]):
+class Handle[B: _handle.Handle]:
     """Wraps a blocking handle, but makes only calls that do not wait."""
 
     _turn_end = 0.0
@@ -39,7 +34,7 @@ class Handle(Generic[B]):
             lambda: blocking._get_descriptor(blocking._pointer, byref(fd))))
         self._watcher = Watcher(fd.value, blocking._rearm)
 
-    async def _repeat(self, call: Callable[[], T], deadline: float) -> T:
+    async def _repeat[T](self, call: Callable[[], T], deadline: float) -> T:
         while True:
             try:
                 return call()
@@ -62,7 +57,7 @@ class Handle(Generic[B]):
         error = cause_of(sys.exc_info()[1])
         await self._close_with(partial(self._blocking._close_after, error))
 
-    async def __aenter__(self: H) -> H:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None,
@@ -149,7 +144,7 @@ class LedgerAppender(Appender):
         self.ledger = blocking.ledger
 
 
-class Reader(Handle[R]):
+class Reader[R: _reader.Reader](Handle[R]):
     """An asynchronous iterator over items. It can continue after LostError."""
 
     async def read(self, timeout: float | None = None) -> Item:
@@ -167,7 +162,7 @@ class Reader(Handle[R]):
             for item in self._blocking._supply:
                 return item
 
-    def __aiter__(self: H) -> H:
+    def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> Item:
@@ -187,7 +182,7 @@ class Stream(Reader[_reader.Stream]):
 class Finished:
     """The result of a call that has had its effect, whether or not it is awaited."""
 
-    def __await__(self) -> Generator[None, None, None]:
+    def __await__(self) -> Generator[None]:
         yield from ()
 
 

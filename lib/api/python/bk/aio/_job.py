@@ -11,7 +11,7 @@ class Job(BaseJob[Awaitable[None]]):
 
     _result = FINISHED
 
-    async def __aenter__(self) -> "Job":
+    async def __aenter__(self) -> Job:
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None,

@@ -5,15 +5,13 @@ import contextlib
 import signal
 import time
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from .._calls import FOREVER, Interrupter, Task, this_thread
 from .._errors import InvalidError
 from .._handle import Handle
 
 OTHER_LOOP = "another event loop is using the handle"
-
-T = TypeVar("T")
 
 
 def cause_of(error: BaseException | None) -> BaseException | None:
@@ -23,16 +21,16 @@ def cause_of(error: BaseException | None) -> BaseException | None:
     method = getattr(signal.getsignal(signal.SIGINT), "func", None)
     if getattr(getattr(method, "__self__", None), "_interrupt_count", 0):
         return KeyboardInterrupt()
-    # Python 3.10 cancels the tasks while it handles the exception.
+    # asyncio.run() cancels the remaining tasks while it handles an exception.
     return error.__context__ or error
 
 
-def wake(waiter: "asyncio.Future[None]") -> None:
+def wake(waiter: asyncio.Future[None]) -> None:
     if not waiter.done():
         waiter.set_result(None)
 
 
-async def wait_until(waiter: "asyncio.Future[None]", deadline: float) -> None:
+async def wait_until(waiter: asyncio.Future[None], deadline: float) -> None:
     if deadline == FOREVER:
         return await waiter
     timer = waiter.get_loop().call_later(deadline - time.monotonic(), wake, waiter)
@@ -81,7 +79,7 @@ class Watcher:
                 wake(waiter)
 
 
-def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
+def in_thread[T](call: Callable[[], T]) -> asyncio.Future[T]:
     """Start a call that continues even if the future is cancelled.
 
     An executor is not used, because the exit would wait for it even after Ctrl-C.
@@ -105,7 +103,7 @@ def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
     return result
 
 
-async def interruptibly(call: Callable[[], T], began: float | None = None) -> T:
+async def interruptibly[T](call: Callable[[], T], began: float | None = None) -> T:
     """Make a blocking call. After a cancellation, close any handle that it returns."""
     interrupter = Interrupter(began)
 

@@ -55,7 +55,7 @@ class Worker(Handle[_worker.Worker]):
                 self._loop.call_soon_threadsafe(self._end_waits)
         return FINISHED
 
-    def __aiter__(self) -> "Worker":
+    def __aiter__(self) -> Worker:
         return self
 
     async def __anext__(self) -> Job:

@@ -118,7 +118,7 @@ func TestWorkCompletesRunningJobsAfterStop(t *testing.T) {
 		time.Sleep(shortLimit)
 		return ctx.Err()
 	}
-	for run := 0; run < 2; run++ {
+	for range 2 {
 		expect(t, c.Work(forever, topic, "s", options, handler), nil)
 		equal(t, must(c.Lag(forever, topic, "s", 0)), 2)
 	}

@@ -125,7 +125,7 @@ func TestWorkWithManyHandlers(t *testing.T) {
 			return nil
 		})
 	a := must(c.WriteTopic(forever, topic))
-	for i := 0; i < count; i++ {
+	for i := range count {
 		must(a.Submit(forever, []byte(fmt.Sprint(i))))
 	}
 	expect(t, a.Close(forever), nil)
