@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Runs the README's commands on the committed tree, in a new Debian 13 that has only
-# apt and make. The second case uses the build of the first.
+# apt, make and this machine's Python. The second case uses the build of the first.
 # limit: 900 s
 # bats file_tags=root,release
 # suite: ops
@@ -11,6 +11,8 @@ load ../lib/shell/debian
 setup_file() {
 	export fresh=$BATS_FILE_TMPDIR/fresh
 	new_debian trixie --include=make
+	cp -aT "$(python3 -c 'import sys; print(sys.base_prefix)')/" "$fresh/opt/python"
+	ln -s /opt/python/bin/python3 "$fresh/usr/local/bin"
 	git -C "$top" archive --prefix=src/bk/ HEAD | tar -x -C "$fresh"
 }
 
@@ -22,7 +24,8 @@ teardown_file() {
 # bk-add's notices in the demo. Its standard output is kept in the file "out".
 makes_cleanly() {
 	grep -q "^ *make $1\>" "$top/README"
-	in_debian env -C /src/bk make "$1" </dev/null >out 2>errors.log 3>&- ||
+	in_debian PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin env -C /src/bk make "$1" \
+	    </dev/null >out 2>errors.log 3>&- ||
 	    fail "$(grep -vE '^(CC|LINK|ok) ' out)"
 	without_slow_bookies <errors.log >errors
 	run -1 grep -v '^bk-add: no cluster is configured; ' errors
