@@ -174,7 +174,7 @@ reads_beside(int ntopics)
 	const struct log *log;
 	struct world w;
 	uint64_t reads;
-	char name[16];
+	char name[32];
 
 	world_begin(&w);
 	slow = rig_connect(&w.hub);
