@@ -154,7 +154,8 @@ has_hundred() {
 }
 
 @test "the exit status of Python shows abandoned entries, unless an error has" {
-	local way ways=(return:120 garbage:120 exit:120 fork:1 spawn:120 close:0 flush:0 block:0)
+	local way ways=(return:120 garbage:120 exit:120 fork:1 forkserver:1 spawn:120 close:0
+	    flush:0 block:0)
 	single_copy_cluster
 	for way in "${ways[@]%:*}"; do
 		start_scenario "$way" python3 "$bindings/exits.py" abandon "$way"

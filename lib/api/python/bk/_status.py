@@ -1,12 +1,16 @@
 """Makes the exit status of a program show that it has abandoned entries.
 
 An exit hook cannot set the status. However, Python exits 120 if its last flush of
-sys.stderr fails, and a forked child of multiprocessing exits 1. A program that embeds
-Python only gets an error from Py_FinalizeEx().
+sys.stderr fails. A program that embeds Python only gets an error from Py_FinalizeEx().
 """
 
+import os
 import sys
+import traceback
 from typing import Any
+
+# These modules run the exit hooks of a forked child, and then call os._exit().
+FORKERS = "multiprocessing.popen_fork", "multiprocessing.forkserver"
 
 
 class FailingStream:
@@ -21,8 +25,7 @@ class FailingStream:
         return getattr(self.stream, name)
 
     def flush(self) -> None:
-        is_last = sys.is_finalizing() or (
-            sys._getframe(1).f_code.co_name == "_flush_std_streams")
+        is_last = sys.is_finalizing()
         if is_last:
             sys.stderr = self.stream
         if self.stream is not None and not getattr(self.stream, "closed", False):
@@ -32,6 +35,10 @@ class FailingStream:
 
 
 def fail_exit() -> None:
+    """Call this after all exit hooks, because it may end the process at once."""
+    callers = traceback.walk_stack(sys._getframe())
+    if any(frame.f_globals.get("__name__") in FORKERS for frame, _ in callers):
+        os._exit(1)
     if not isinstance(sys.stderr, FailingStream):
         stream: Any = FailingStream(sys.stderr)
         sys.stderr = stream

@@ -131,7 +131,7 @@ def abandon(way: str) -> None:
     """Submit entries during an outage that outlasts the timeout."""
     import bk
 
-    if way in ("fork", "spawn"):
+    if way in ("fork", "forkserver", "spawn"):
         context: Any = multiprocessing.get_context(way)
         ready, resumed = context.Event(), context.Event()
         child = context.Process(target=abandon_in_child, args=(way, ready, resumed))
