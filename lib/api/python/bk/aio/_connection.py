@@ -175,6 +175,9 @@ class Connection(Handle[_connection.Connection]):
         try:
             return await outcome
         finally:
+            # The future's exception refers to this frame. That cycle would also keep the
+            # caller's failed appender, and delay its report of unconfirmed entries.
+            del outcome
             if self._stop_waiting(ticket.value):
                 blocking._hold(lambda: libbk.bk_publish_cancel(blocking._pointer, ticket))
 
