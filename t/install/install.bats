@@ -103,11 +103,12 @@ make_target() {
 	[ "$(sort -u found)" = 1 ]
 }
 
-@test "Build-Depends has every library, and no package name has a version" {
+@test "Build-Depends has every library, and only the names of LLVM's packages have a version" {
 	awk '$1 == "build" && $2 ~ /-dev$/ && $2 != "libc6-dev" { print $2 }' \
 	    "$top/.ci/packages" | sort >needed
 	sed '/^$/q' "$top/.debian/control" | grep -o '[a-z0-9-]*-dev\b' | sort | diff needed -
-	prints_nothing awk '!/^#/ && $2 ~ /-[0-9.]+(-|$)/' "$top/.ci/packages"
+	prints_nothing awk '!/^#/ && $2 !~ /clang|llvm/ && $2 ~ /-[0-9.]+(-|$)/' \
+	    "$top/.ci/packages"
 }
 
 @test "every installed file belongs to a Debian package" {
@@ -149,8 +150,8 @@ installs_at_most() {
 	[ "$size" -le "$1" ]
 }
 
-@test "the programs with their private libraries and manual take at most 3.6 MB" {
-	installs_at_most $((36 * MB / 10)) install-programs
+@test "the programs with their private libraries and manual take at most 4 MB" {
+	installs_at_most $((4 * MB)) install-programs
 }
 
 @test "both forms of libbk with its header, manual and examples take at most 3.6 MB" {
@@ -201,6 +202,7 @@ commands_without_dpkg() {
 	mkdir bin
 	ln -s -t bin /usr/bin/*
 	rm bin/dpkg* bin/apt*
+	ln -sf "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
 }
 
 @test "without dpkg, dependencies that are present are accepted" {

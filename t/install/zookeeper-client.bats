@@ -165,6 +165,7 @@ commands_without() {
 	local pattern
 	mkdir bin
 	ln -s -t bin /usr/bin/*
+	ln -sf "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
 	for pattern; do
 		find bin -name "$pattern" -delete
 	done
