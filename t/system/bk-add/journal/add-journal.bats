@@ -12,11 +12,13 @@ load add-journal
 # send_field FILE: adds an entry whose field DATA has the content of the file.
 send_field() {
 	(with_journal python3 -c '
-import fcntl, os, socket, struct, sys
+import ctypes, fcntl, os, socket, struct, sys
 data = open(sys.argv[1], "rb").read()
-fd = os.memfd_create("entry", os.MFD_ALLOW_SEALING)
+# Some builds of Python lack os.memfd_create() and its constants.
+MFD_ALLOW_SEALING, F_ADD_SEALS = 2, 1033
+fd = ctypes.CDLL(None).memfd_create(b"entry", MFD_ALLOW_SEALING)
 os.write(fd, b"MESSAGE=%s\nDATA\n%s%s\n" % (sys.argv[1].encode(), struct.pack("<Q", len(data)), data))
-fcntl.fcntl(fd, fcntl.F_ADD_SEALS, 15)
+fcntl.fcntl(fd, F_ADD_SEALS, 15)
 s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 s.connect("/run/systemd/journal/socket")
 socket.send_fds(s, [], [fd])' "$1")
