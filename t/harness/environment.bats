@@ -18,3 +18,13 @@ load ../lib/shell/common
 	run -0 env -i PATH="$PATH" TMPDIR="$dir" "$BATS_ROOT/bin/bats" --tap inner.bats
 	[ "${lines[1]}" = 'ok 1 escape' ]
 }
+
+@test "any report of a sanitizer counts, except the false warning about ptrace" {
+	run -1 has_sanitizer_report
+	printf '==7==%s\n' 'WARNING: ptrace appears to be blocked (is seccomp enabled?).' \
+	    'Child exited with signal 32.' >sanitizer.7
+	run -1 has_sanitizer_report
+	echo '==7==LeakSanitizer has encountered a fatal error.' >>sanitizer.7
+	has_sanitizer_report
+	rm sanitizer.7
+}

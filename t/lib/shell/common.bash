@@ -90,6 +90,14 @@ enter_own_folder() {
 	export LSAN_OPTIONS=$reports
 }
 
+# LeakSanitizer tries ptrace in a child, and prints these two lines by mistake if it does not
+# get the child's status. It still searches for leaks, and reports a failure of that search.
+has_sanitizer_report() {
+	compgen -G "$dir/sanitizer.*" >/dev/null &&
+	    grep -qvE '^==[0-9]+==(WARNING: ptrace appears to be blocked|Child exited with)' \
+		"$dir"/sanitizer.*
+}
+
 # A daemon's sanitizer report fails the test that started it.
 leave_own_folder() {
 	{
@@ -102,7 +110,7 @@ leave_own_folder() {
 	if [ -z "${BATS_TEST_COMPLETED:-}" ]; then
 		show_logs "$dir"/*.log "$dir"/home/state/bk/*.log
 	fi
-	if compgen -G "$dir/sanitizer.*" >/dev/null; then
+	if has_sanitizer_report; then
 		show_logs "$dir"/sanitizer.*
 		return 1
 	fi
