@@ -147,7 +147,8 @@ always_reports_gap() {
 	{ bk-read -o '%s\n' --find id7 large app || echo "exit $?"; } | {
 		read -r
 		bk-ledger delete -y --force "$doomed" </dev/null >/dev/null
-		for _ in {1..5}; do bk-add -m other app </dev/null; done
+		# The output must stay blocked for much longer than the opening of a log takes.
+		for _ in {1..50}; do bk-add -m other app </dev/null; done
 		tail -n 2
 	} >found
 	[ "$(<found)" = $'line id7\nexit 1' ]

@@ -191,7 +191,9 @@ syncs_rarely() {
 	for round in 1 2 3; do
 		for file in logs/*; do yes "$round" | head -n 4000 >>"$file"; done
 	done
-	seq -f 'last %g' 100000 >logs/last
+	# The last lines would linger if the shipper kept up with seq.
+	seq -f 'last %g' 100000 >last
+	mv last logs
 	wait_until 60 has_matches 100000 last
 }
 
