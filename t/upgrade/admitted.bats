@@ -72,6 +72,8 @@ has_revocation() {
 	start_b1
 	start_gate
 	machine+=(--cluster "bk://$gate")
+	# By default, a ledger is continued for only a day.
+	bk-ledger set --key-file server.key --peers-file peers --roll-time 30000d dated.web7
 	bk-add "${machine[@]}" --reuse-ledger -m 3 dated.web7
 	bk-ledger close --key-file server.key --peers-file peers dated.web7
 	[ "$(bk-read "${machine[@]}" --since @1 -o '%e:%s ' dated.web7)" = '0:1 0:2 1:3 ' ]
