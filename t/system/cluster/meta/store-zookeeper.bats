@@ -165,6 +165,16 @@ find_leader() {
 	done
 }
 
+# Each server has applied the end of the last session. ZooKeeper 3.8 can fail an election
+# between servers whose logs differ, and then repeats it only after initLimit.
+have_settled() {
+	local i
+	for i in 1 2 3; do
+		[[ $(ZK=127.0.0.1:${port[z$i]} ask_zookeeper mntr) = *$'zk_global_sessions\t0\n'* ]] ||
+		    return
+	done
+}
+
 # The other servers need 10 s to notice the hang, which is a tool's usual timeout.
 # bats test_tags=slow
 @test "a tool waits for the election that follows when ZooKeeper's leader hangs" {
@@ -184,6 +194,7 @@ find_leader() {
 	wait_until 120 find_leader
 	export BK_CLUSTER=zk://${list#,}/ledgers
 	bk-ledger cluster init
+	wait_until 120 have_settled
 	suspend_process "$leader"
 	prints_nothing bk-ledger list
 }
