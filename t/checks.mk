@@ -40,13 +40,18 @@ check-rest: prepare-full
 	-t/interop/run --compile-main
 	TEST_STRIDE=3 $(run_tests) ci
 
+# The checks take long, so a failure in one of them does not stop the others.
 check-release: prepare-java
 	@$(parallel) fuzz
 	@$(parallel) system-tests SAN=1
 	@.ci/install lint apache
-	.ci/lint
-	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) release
-	@$(MAKE) --no-print-directory mutants
+	.ci/idle .ci/lint >$(BUILD)/lint.out 2>&1 & failed=; \
+	trap 'kill -s TERM -- -$$!; exit 130' INT TERM; \
+	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) release || failed="$$failed tests"; \
+	t/mutants/run || failed="$$failed mutants"; \
+	wait $$! || failed="$$failed lint"; \
+	cat $(BUILD)/lint.out; \
+	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 mutants: prepare-quick
 	t/mutants/run $(PATCHES)

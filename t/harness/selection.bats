@@ -7,7 +7,8 @@ load ../lib/shell/programs
 # cases_of TARGET...: lists the cases that the targets of the Makefile run.
 cases_of() {
 	local suites
-	suites=$(env -u MAKEFLAGS make -n -C "$top" RUN_OPTIONS= "$@" | sed -n 's,.* t/run ,,p')
+	suites=$(env -u MAKEFLAGS make -n -C "$top" RUN_OPTIONS= "$@" |
+	    sed -n 's,.* t/run \([^|]*\).*,\1,p')
 	# shellcheck disable=SC2086 # a list of words
 	"$top/t/run" -L ${suites:?}
 }
@@ -99,6 +100,6 @@ is_in_code() {
 }
 
 @test "make check-release runs the patches of t/mutants, and each still applies" {
-	env -u MAKEFLAGS make -n -C "$top" check-release | grep '^t/mutants/run *$'
+	env -u MAKEFLAGS make -n -C "$top" check-release | grep '^t/mutants/run ||'
 	"$top/t/mutants/run" -n
 }
