@@ -13,12 +13,9 @@ const struct bk_tz_file *bk_tz_file_find(const char *name);
 /* Return the zone's offset at a Unix time, in seconds east of UTC. */
 int bk_tz_file_offset(const struct bk_tz_file *z, int64_t seconds);
 
-/* Write the path of the file for a zone's name to `path`, which has PATH_MAX bytes. */
-void bk_tz_file_path(const char *name, char *path);
-
 /* Get the offset of a common abbreviation that has only one usual meaning. */
 bool bk_zone_abbreviation_offset(const char *name, int *offset);
-/* Return false if the C library uses UTC only because it does not understand TZ. */
+/* Return the cached result of bk_tz_is_valid(). */
 bool bk_local_zone_is_known(void);
 /* Note that a line's time depends on the local zone. */
 void bk_local_zone_use(void);

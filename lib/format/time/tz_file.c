@@ -5,6 +5,8 @@
  */
 #include "format/time/time_zones.h"
 
+#include "base/os/local_zone.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -58,16 +60,6 @@ canonical_name(const char *name)
 		if (strcmp(name, links[i][0]) == 0)
 			return (links[i][1]);
 	return (name);
-}
-
-void
-bk_tz_file_path(const char *name, char *path)
-{
-	const char *dir = getenv("TZDIR");
-
-	if (dir == NULL || *dir == '\0')
-		dir = "/usr/share/zoneinfo";
-	(void)snprintf(path, PATH_MAX, "%s/%s", *name == '/' ? "" : dir, name);
 }
 
 static void

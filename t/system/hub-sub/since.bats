@@ -62,6 +62,23 @@ tick() {
 	[ $(($(metric b1 reads) - before)) -lt 150 ]
 }
 
+@test "without tzdata, a local time neither discards nor schedules a message" {
+	local before
+	one_hub
+	sub -s x -c 0 t
+	hub-pub t -m waiting
+	# Read as UTC, this time would lie eight hours after the message.
+	before=$(TZ=JST-9 date -d '1 hour ago' '+%F %R')
+	export TZ=Asia/Tokyo TZDIR=$dir/none
+	run -64 sub -s x -y -c 0 --since "$before" t
+	[[ $output = *"TZ='Asia/Tokyo' is not a known time zone"* ]]
+	run -64 hub-pub t --at 'tomorrow 09:00' -m late
+	[[ $output = *"TZ='Asia/Tokyo' is not a known time zone"* ]]
+	run -64 bk-read --until "$before" log
+	[[ $output = *"TZ='Asia/Tokyo' is not a known time zone"* ]]
+	[ "$(sub -s x -c 1 --since "$before +09:00" t)" = waiting ]
+}
+
 @test "--since works with several topics, -s, --peek, --match and --shared" {
 	local when
 	one_hub

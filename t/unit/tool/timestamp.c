@@ -268,6 +268,32 @@ test_refusals(void)
 	refuses("99999999999d", "too large");
 }
 
+static void
+test_unknown_zone(void)
+{
+	const char *const known[] = {"", "UTC", "GMT0", "Europe/London",
+	    ":Europe/London"};
+	const char *const unknown[] = {"Europe/Berln", "Asia/Tokyo\r", "JST",
+	    "+02:00"};
+
+	tap_case("a local time is accepted with every valid form of TZ");
+	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++) {
+		setenv("TZ", known[i], 1);
+		parses("2026-12-24 03:00", "2026-12-24T03:00:00.000Z");
+	}
+
+	tap_case("only a local time is refused if TZ names no zone");
+	for (size_t i = 0; i < sizeof(unknown) / sizeof(*unknown); i++) {
+		setenv("TZ", unknown[i], 1);
+		EACH(parses, "2026-12-26T23:20:00.250Z", "10m",
+		    "@1798327200.25", "23:20:00.25Z",
+		    "2026-12-27 00:20:00.25 +01:00");
+		EACH(refuses, "is not a known time zone", "03:00", "yesterday",
+		    "monday", "2026-12-24 03:00");
+	}
+	setenv("TZ", EUROPE, 1);
+}
+
 int
 main(void)
 {
@@ -279,5 +305,6 @@ main(void)
 	test_missing_year();
 	test_clock_changes();
 	test_refusals();
+	test_unknown_zone();
 	return (tap_done());
 }

@@ -1,6 +1,7 @@
 /* timestamp.c - converts a date or time that the user typed to Unix time. */
 #include "config/opt/value/timestamp.h"
 
+#include "base/os/local_zone.h"
 #include "base/text/text.h"
 #include "config/opt/opt.h"
 #include "config/opt/value/timestamp_impl.h"
@@ -25,7 +26,7 @@
  * would be after the year 5000. */
 #define EPOCH_DIGITS_MAX 11
 
-static thread_local char problem[160];
+static thread_local char problem[176];
 
 static int
 refuse(const char **why, const char *reason)
@@ -287,11 +288,23 @@ from_local(const struct bk_date_fields *f, time_t wall, time_t *t,
 }
 
 static int
+refuse_unknown_zone(const char **why)
+{
+	(void)snprintf(problem, sizeof(problem),
+	    "is a local time, but TZ='%.40s' is not a known time zone; correct "
+	    "TZ, install that zone, or add UTC or an offset to the time",
+	    getenv("TZ"));
+	return (refuse(why, problem));
+}
+
+static int
 from_fields(const struct bk_date_fields *f, int64_t now_ms, bool upcoming,
     int64_t *ms, const char **why)
 {
 	time_t t;
 
+	if (!f->has_offset && !bk_tz_is_valid())
+		return (refuse_unknown_zone(why));
 	tzset();
 	if (find_day(f, (time_t)(now_ms / 1000), upcoming, &t, why) != 0)
 		return (-1);

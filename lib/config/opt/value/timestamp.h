@@ -9,7 +9,8 @@
 
 /* Set *ms to the Unix time that `text` specifies, rounded down to milliseconds.
  * Relative forms count from now_ms, and a time without a zone is local. A date without
- * a year that lies over two days ahead is in last year.
+ * a year that lies over two days ahead is in last year. A local time is refused if TZ
+ * names no zone.
  * Returns 0, or -1 with a thread-local reason in *why, to print after the value. */
 int bk_parse_timestamp(const char *text, int64_t now_ms, int64_t *ms,
     const char **why);

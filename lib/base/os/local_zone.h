@@ -1,0 +1,12 @@
+/* local_zone.h - checks the value of TZ, and finds the files of the tz database. */
+#ifndef BK_LOCAL_ZONE_H
+#define BK_LOCAL_ZONE_H
+
+/* Write the path of the file for a zone's name to `path`, which has PATH_MAX bytes. */
+void bk_tz_file_path(const char *name, char *path);
+
+/* Return false if the C library uses UTC only because it does not understand TZ. Each call
+ * may read a file. */
+bool bk_tz_is_valid(void);
+
+#endif
