@@ -165,6 +165,8 @@ commands_without() {
 	local pattern
 	mkdir bin
 	ln -s -t bin /usr/bin/*
+	# Debian's compiler and Python are older than those in PATH.
+	ln -sf -t bin "$(command -v cc)" "$(command -v gcc)"
 	ln -sf "$(python3 -c 'import sys; print(sys.executable)')" bin/python3
 	for pattern; do
 		find bin -name "$pattern" -delete

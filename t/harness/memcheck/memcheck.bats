@@ -15,8 +15,9 @@ memcheck() {
 	mkdir programs
 	cp "$build/t/helper/fresh-memory" programs
 	PROGRAMS_DIR=$dir/programs run -1 memcheck sh -c '$PROGRAMS_DIR/fresh-memory & wait'
-	[[ $output = *'uninitialised value'*'main ('*fresh-memory* ]]
-	grep -q 'main (.*fresh-memory' bk-memcheck.*/reports/*
+	# The compiler may inline the faulty function.
+	[[ $output = *'uninitialised value'*@(sample|main)' ('*fresh-memory* ]]
+	grep -qE '(sample|main) \(.*fresh-memory' bk-memcheck.*/reports/*
 }
 
 @test "a wrong option or program name is refused" {
