@@ -2,5 +2,5 @@
 # A removed topic's retention marks do not pass to the next topic with its number.
 # test: t/unit/hub/requests/hub_mixed.c
 # case: a shard matches its model while all features are mixed
-# expect: the next hub cannot open the shard
+# expect: the repaired shard cannot be opened
 /retention_forget(/d

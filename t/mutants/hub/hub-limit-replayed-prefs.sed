@@ -2,5 +2,5 @@
 # A replay applies a subscription's new limit or pause.
 # test: t/unit/hub/requests/hub_mixed.c
 # case: a shard matches its model while all features are mixed
-# expect: has the wrong limit
+# expect: wrong pause
 s/topics_set_prefs(s->topics, sub, r->body) == -1/false/

@@ -2,5 +2,5 @@
 # Space is freed only up to the slowest subscription.
 # test: t/unit/hub/requests/hub_mixed.c
 # case: a shard matches its model while all features are mixed
-# expect: has the wrong position
+# expect: before an earlier message
 s/first = MIN(first, tail);/first = i == 0 ? MIN(first, tail) : first;/

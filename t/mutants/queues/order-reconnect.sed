@@ -1,6 +1,6 @@
 # hub-relay/shard/subscribers/prefs.c
 # A worker that reconnects does not restore its earlier limit.
 # test: t/unit/hub/delivery/hub_order.c
-# case: a worker cannot change the limit, and an older hub prevents limits and pauses
-# expect: a reconnect leaves the limit unchanged
+# case: a worker cannot change the limit
+# expect: both leave the topic's limit unchanged
 s/given->keeps_per_topic && merged->has_per_topic/false/

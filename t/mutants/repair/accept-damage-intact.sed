@@ -2,5 +2,5 @@
 # Damage is not accepted for a bookie that is up and has reported none.
 # test: t/system/bk-ledger/repair/accept-damage.bats
 # case: for a bookie that is up and intact, the command changes nothing and says so
-# expect: the command does not say that it changed nothing
+# expect: grep 'reported no damage'
 s/&& is_known_intact(s, id)/\&\& is_known_intact(s, id) \&\& false/
