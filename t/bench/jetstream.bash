@@ -9,9 +9,9 @@ jetstream=$PWD/build/bench/jetstream
 build_jetstream() (
 	export GOBIN=$jetstream/bin CGO_ENABLED=0
 	mkdir -p "$jetstream" && cp t/bench/jetstream/*.go "$jetstream" && cd "$jetstream" &&
-	    { [ -x bin/nats-server ] || go install github.com/nats-io/nats-server/v2@v2.15.3; } &&
+	    go install github.com/nats-io/nats-server/v2@v2.15.4 &&
 	    { [ -e go.mod ] || go mod init jetstream; } &&
-	    go get github.com/nats-io/nats.go@v1.55.0 && go vet && go install -buildvcs=false
+	    go get github.com/nats-io/nats.go@v1.56.0 && go vet && go install -buildvcs=false
 ) >&2
 
 # The worker of the Go module is a program of its own, so that the client of NATS is

@@ -2,7 +2,7 @@
 # run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-confluent_kafka_version=2.16.2
+confluent_kafka_version=2.17.0
 nats_py_version=2.17.0
 
 install_python_peer() {

@@ -4,7 +4,7 @@
 # Go builds VictoriaLogs into build/peers, unless victoria-logs is in the PATH.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-victoria_package=github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
+victoria_package=github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.5
 # The size of the log. A line has about 200 bytes.
 search_mb=$((${BENCH_LINES:-5000000} < 400000 ? 80 : ${BENCH_LINES:-5000000} / 5000))
 
@@ -29,7 +29,7 @@ await_victoria() {
 
 # Sets $victoria to the server's process id, and $victoria_url.
 start_victoria() {
-	local peers=$PWD/build/peers
+	local peers=$PWD/build/peers/${victoria_package##*/}
 	local PATH=$PATH:$peers
 	command -v victoria-logs >/dev/null ||
 	    GOBIN=$peers CGO_ENABLED=0 go install "$victoria_package" >&2 ||
