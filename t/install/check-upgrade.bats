@@ -77,6 +77,7 @@ refuses_each_line() {
 		bk-ship -F --rotated old --exclude '*.gz' --linger 1s log file
 		bk-journal -F --lin 1s log -- --merge -o json
 		bk-read -F --match 'app.*' --grep --a
+		bk-read --since 08:00 --for "$(date +%M)min" --format '%m\n' log
 		hub-sub --resume -s jobs topic -- grep -F --l
 		bk-ledger cluster status
 		bk-ledger show cluster upgrade
@@ -121,6 +122,8 @@ refuses_each_line() {
 		bk-ledger cluster upgrade
 		bk-ledger -C /etc/bk/other cluster -y upgrade
 		bk-read --j log
+		bk-read --for '%m\n' log
+		bk-read log --for=%m
 		bk-ledger compact --r=1M
 	END
 	refuses_each_line /etc/cron.daily/jobs
