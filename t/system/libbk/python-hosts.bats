@@ -188,6 +188,20 @@ survives_outage() {
 	survives_outage asgi uvicorn --port "$web_port" web:app
 }
 
+@test "a late request of the README's uvicorn application keeps the new appender" {
+	start_servers
+	hub-sub -s all -c 0 visits
+	code_block 'python asgi' "$readme" >web.py
+	PYTHONPATH=$PYTHONPATH:$PWD succeeds late_request.py
+	hub-sub -s all --drain visits | cmp - <(printf '%s\n' /early /late)
+}
+
+@test "a failed publish of bk.aio does not keep its caller's appender" {
+	start_servers
+	hub-sub -s x -c 0 t
+	BK_LOSSY=0 succeeds guest.py failed_publish
+}
+
 @test "Python shows warnings by default, and they cannot feed a handler that publishes" {
 	local route
 	start_servers

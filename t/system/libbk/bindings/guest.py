@@ -3,6 +3,7 @@
 import asyncio
 import atexit
 import ctypes
+import gc
 import itertools
 import logging.handlers
 import multiprocessing
@@ -15,6 +16,7 @@ import sys
 import threading
 import time
 import uuid
+import weakref
 from pathlib import Path
 from typing import Any
 
@@ -228,6 +230,27 @@ def order() -> None:
 
     asyncio.run(publish([1] * 1500))
     asyncio.run(publish([500000, 1] * 60))  # These messages fill the client's window.
+
+
+def failed_publish() -> None:
+    """The frames of a failed publish() are freed without a garbage collection."""
+    import bk.aio
+
+    async def fail(cluster: Any) -> Any:
+        appender = await cluster.write_topic("t")
+        try:
+            await cluster.publish("unsubscribed", b"")
+        except bk.NotStoredError:
+            return weakref.ref(appender)
+
+    async def check() -> None:
+        async with bk.aio.connect() as cluster:
+            appender = await fail(cluster)
+            await cluster.publish("t", b"")  # The event loop forgets the failed call.
+            assert appender() is None
+
+    gc.disable()
+    asyncio.run(check())
 
 
 if __name__ == "__main__":
