@@ -1,9 +1,10 @@
 /*
  * folded_set.c - folds the texts and each payload to one case, and searches with a word set.
  *
- * Folding replaces a non-ASCII character with the lowest of its cases, so a text never grows.
- * The word set itself ignores the case of ASCII letters. PCRE2 supplies the cases of each
- * character in the texts, so the result is that of words_fold() in every locale.
+ * Folding replaces a non-ASCII character with the case variant that has the lowest code point,
+ * so a text never grows. The word set itself ignores the case of ASCII letters. PCRE2 supplies
+ * the variants of each character in the texts, so the result is that of words_fold() in every
+ * locale.
  */
 #include "bk-read/match/folded_set.h"
 
@@ -24,11 +25,11 @@
 #define MAY_HAVE_CASE "[^\\p{Lo}\\p{Cn}]+"
 
 struct folded_set {
-	/* The lowest case of each character that occurs in the texts in any case, or else 0. */
+	/* The folded form of each character that occurs in the texts in any case, or else 0. */
 	uint32_t lowest[CASES_END];
 	struct word_set *words;
-	struct bk_bytes
-	    *texts; /* The folded texts, which point into `bytes`. */
+	/* The folded texts, which point into `bytes`. */
+	struct bk_bytes *texts;
 	size_t n;
 	struct bk_buf bytes;
 };

@@ -62,7 +62,8 @@ class Exit:
         if self.pid != os.getpid():
             return
         atexit.register(LastHook(self))
-        if is_daemonic():  # An exception from its handler for SIGTERM can cut one short.
+        # A daemonic child's handler for SIGTERM can interrupt one hook, so it gets two.
+        if is_daemonic():
             atexit.register(LastHook(self))
 
 

@@ -70,7 +70,7 @@ class Terminator(Service):
                 return
             self.tell_python(self.on_signal)
             # This function interrupts some long calls, such as a regular expression. It
-            # crashes Python 3.11 unless the signal has a handler in Python.
+            # crashes the interpreter unless the signal has a handler in Python.
             if signals.getsignal(signals.SIGTERM) == self.on_signal:
                 libbk.bk_prepare_stop(self.channel.writer.number, BEGIN_MS,
                                       ctypes.pythonapi.PyErr_SetInterruptEx)
