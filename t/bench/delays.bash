@@ -45,8 +45,9 @@ measure_delays() {
 	replace_hub
 	[ "$(hub_metric h1 delayed_messages)" = "$topics" ] || die "messages are missing"
 	report "ms of failover without delayed messages" "$empty_ms"
+	# A result must be positive, but noise can hide the whole difference.
 	report "ms that $topics delayed messages add" \
-	    $((ms > empty_ms ? ms - empty_ms : 0)) "<= 3000"
+	    $((ms > empty_ms ? ms - empty_ms : 1)) "<= 3000"
 	alone=$(kept_kb)
 	report "ms late, $topics others waiting" "$(lateness)" "<= 1000"
 
