@@ -99,9 +99,10 @@ print_method() {
 	each. The lines are slightly unsorted, and the last ledgers are parked. The goal is 1.
 
 	"backup" has three copies of the access log, as one log or divided into 300 that one
-	bk-add stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
-	backup, a closed and an open ledger each add a tenth to the data. That backup's reads
-	include the metadata and the earlier manifest.
+	bk-ship stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
+	backup, a closed and an open ledger each add a tenth to the data; these two are the
+	reference. That backup's reads include the metadata and the earlier manifest. bk-ship
+	leaves its 300 ledgers open for its next run, so that backup also reads them again.
 
 	"python" gives the processor time of a client's process for a million lines of that
 	log; the goal is a ratio of 0.5. confluent-kafka does not compress, reports only failed
