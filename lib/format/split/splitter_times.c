@@ -1,12 +1,10 @@
 /* splitter_times.c - dates the entries of a splitter with the help of the buffered lines. */
 #include "format/split/splitter_impl.h"
 
-#include "base/log/log.h"
 #include "base/os/clock.h"
 #include "format/time/time_zones.h"
 #include "loop/core/loop.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 /* This many times in a row that stay behind the one before a step back suggest a pause. */
@@ -210,16 +208,7 @@ bk_splitter_date(struct bk_splitter *c, int64_t line_ms)
 bool
 bk_splitter_tolerates_zone(const struct bk_splitter *c)
 {
-	static bool is_reported;
-
-	if (!is_reported)
-		bk_log(c->spec.needs_known_zone ? BK_LOG_ERROR : BK_LOG_WARNING,
-		    "TZ='%s' is not a known time zone, so %s; set TZ to a name such as Europe/Berlin, and check that tzdata is installed",
-		    getenv("TZ"),
-		    c->spec.needs_known_zone ?
-			"lines with a local time cannot be stored" :
-			"local times are read as UTC");
-	is_reported = true;
+	bk_local_zone_report(c->spec.needs_known_zone);
 	return (!c->spec.needs_known_zone);
 }
 

@@ -21,6 +21,8 @@ bool bk_local_zone_is_known(void);
 void bk_local_zone_use(void);
 /* Return whether a time has depended on a local zone that is not known. */
 bool bk_local_zone_is_missing(void);
+/* Report that once, as an error if it stops the program, and otherwise as a warning. */
+void bk_local_zone_report(bool is_fatal);
 
 /* Warn once that the zone of `t` is not used. */
 void bk_time_warn_zone(const struct bk_written_time *t,

@@ -1,8 +1,10 @@
 /* zone_names.c - knows the common abbreviations of zones, and notes the use of an unknown TZ. */
 #include "format/time/time_zones.h"
 
+#include "base/log/log.h"
 #include "base/os/local_zone.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static bool is_missing;
@@ -52,4 +54,18 @@ bool
 bk_local_zone_is_missing(void)
 {
 	return (is_missing);
+}
+
+void
+bk_local_zone_report(bool is_fatal)
+{
+	static bool is_reported;
+
+	if (!is_reported)
+		bk_log(is_fatal ? BK_LOG_ERROR : BK_LOG_WARNING,
+		    "TZ='%s' is not a known time zone, so %s; set TZ to a name such as Europe/Berlin, and check that tzdata is installed",
+		    getenv("TZ"),
+		    is_fatal ? "lines with a local time cannot be stored" :
+			       "local times are read as UTC");
+	is_reported = true;
 }

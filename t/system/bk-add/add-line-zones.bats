@@ -119,6 +119,17 @@ setup() {
 	[[ $output = *'local times are read as UTC'* && $output != *$'\n'* ]]
 }
 
+@test "bk-ship names an unknown TZ once, also if the file has only one line" {
+	local option
+	echo '2020-01-01 10:00:00 x' >app.log
+	for option in -q -n -F; do
+		TZ=Europe/Berln run -78 timeout 120 bk-ship $option log app.log
+		[ "$(grep -c "TZ='Europe/Berln' is not a known time zone" <<<"$output")" = 1 ]
+	done
+	TZ=Europe/Berlin bk-ship log app.log
+	bk-read log | cmp - app.log
+}
+
 # bats test_tags=quick
 @test "a follower stores each line once around its first need for an unknown TZ" {
 	seq -f '2020-01-01T10:00:00Z %g' 50000 >app.log
