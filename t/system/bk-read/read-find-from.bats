@@ -144,14 +144,15 @@ bytes_read() {
 }
 
 @test "a list uses the index, unless a scan is cheaper than its lookups" {
-	perl -e 'srand 1; printf "id%d %08x%08x\n", $_, rand 2**32, rand 2**32 for 1 .. 500000' |
+	# About one search in ten reads 0.5 MB more. The log is large enough to allow for that.
+	perl -e 'srand 1; printf "id%d %08x%08x\n", $_, rand 2**32, rand 2**32 for 1 .. 1000000' |
 	    bk-add log
 	seq -f 'id%.0f' 100 >few
-	seq -f 'id%.0f' 1 10 500000 >many
+	seq -f 'id%.0f' 1 10 1000000 >many
 	scan=$(bytes_read --find-from few log)
 	bk-ledger index -q log
 	(($(bytes_read --find-from few log) < scan / 4))
 	[ "$(<count)" = 100 ]
 	(($(bytes_read --find-from many log) < 2 * scan))
-	[ "$(<count)" = 50000 ]
+	[ "$(<count)" = 100000 ]
 }
