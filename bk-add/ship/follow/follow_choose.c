@@ -8,6 +8,7 @@
 #include "bk-add/ship/follow/follow_impl.h"
 
 #include "base/os/clock.h"
+#include "bk-add/ship/history/version_alias.h"
 
 /* Each return to a rotated file postpones the next by one more second, up to
  * this many. */
@@ -69,6 +70,7 @@ follow_choose_in_source(struct follow *f, struct generation **next)
 			break;
 		if (f->history != NULL)
 			history_skip_copy(f->history, g);
+		version_skip_stored(&f->source, g);
 		if (follow_has_fragment(f, g) &&
 		    (due = follow_fragment_due(f, g)) > now) {
 			if (due == BK_FOREVER)

@@ -5,6 +5,7 @@
 #include "base/os/clock.h"
 #include "bk-add/ship/content/holes.h"
 #include "bk-add/ship/content/preview.h"
+#include "bk-add/ship/history/version_alias.h"
 #include "bk-add/writer/loss/loss.h"
 
 #include <inttypes.h>
@@ -92,8 +93,10 @@ follow_unstored(struct follow *f)
 
 	for (size_t i = 0; i < f->source.n; i++) {
 		struct generation *g = f->source.generations[i];
-		struct progress p = g->p;
+		struct progress p;
 
+		version_skip_stored(&f->source, g);
+		p = g->p;
 		if (g->file == NULL || progress_left(&p) <= 0)
 			continue;
 		if (p.seen.end == SIZE_UNKNOWN)

@@ -26,7 +26,9 @@ struct range {
 
 struct realign {
 	const struct source *source;
+	const struct progress *wanted;
 	struct content *file;
+	bool stops_at_gap;
 
 	struct range *ranges; /* Newest first. */
 	size_t nranges;
@@ -81,7 +83,7 @@ starts_with(struct bk_bytes bytes, size_t at, const void *data, size_t len)
 	    (len == 0 || memcmp(bytes.data + at, data, len) == 0));
 }
 
-static void
+static bool
 on_line(void *arg, struct bk_bytes line)
 {
 	struct realign *r = arg;
@@ -104,7 +106,7 @@ on_line(void *arg, struct bk_bytes line)
 		r->has_series |=
 		    mark_is_series((struct bk_bytes){r->kept.data, r->kept.len},
 			line);
-		return;
+		return (!r->stops_at_gap);
 	}
 	advance(r, len + (ended ? f->delim_len : 0));
 	r->matched++;
@@ -116,6 +118,7 @@ on_line(void *arg, struct bk_bytes line)
 	if (r->in_step && len > 0)
 		memcpy(r->kept.data, line.data,
 		    r->kept.len = MIN(len, SAMPLE_MAX));
+	return (true);
 }
 
 /* Return whether the last stored line occurs in the rest of the file. */
@@ -138,7 +141,7 @@ static bool
 is_header(struct realign *r)
 {
 	const struct source *s = r->source;
-	const struct mark *head = &s->wanted->p.head;
+	const struct mark *head = &r->wanted->head;
 	struct content *live =
 	    s->suspect_is_live ? NULL : content_new(s->path, &s->live);
 	bool found = r->common <= s->wanted->header ||
@@ -161,7 +164,7 @@ static bool
 has_records(const struct realign *r)
 {
 	return (r->has_series ||
-	    r->start >= progress_start(&r->source->wanted->p) + SAMPLE_MAX ||
+	    r->start >= progress_start(r->wanted) + SAMPLE_MAX ||
 	    r->leading >= BANNER_MAX);
 }
 
@@ -170,7 +173,7 @@ has_records(const struct realign *r)
 static bool
 is_shortened(struct realign *r)
 {
-	const struct progress *p = &r->source->wanted->p;
+	const struct progress *p = r->wanted;
 
 	if ((r->common < p->head.end && r->leading == 0) || is_header(r))
 		return (false);
@@ -182,7 +185,7 @@ static struct alignment
 conclude(struct realign *r)
 {
 	const struct source *s = r->source;
-	const struct progress *p = &s->wanted->p;
+	const struct progress *p = r->wanted;
 	bool same = file_info_is(&r->file->info, p->inode, p->birth);
 	/* A file of equal lines matches any other. */
 	bool distinct = !mark_is_repeated(&p->head, r->file, r->offset) ||
@@ -218,7 +221,7 @@ on_ledger(void *arg, int64_t ledger_id, const struct progress *p)
 	struct realign *r = arg;
 	const struct bk_encrypt_key *key = source_key(r->source, p);
 
-	if (p->id != r->source->wanted->p.id)
+	if (p->id != r->wanted->id)
 		return (true);
 	if ((r->failed = BK_ARRAY_GROW(r->ranges, r->nranges) == -1))
 		return (false);
@@ -241,7 +244,7 @@ keep_previous_line(struct realign *r)
 	struct sample *s = &r->kept;
 	const uint8_t *end;
 
-	if (!sample_read(s, r->file, progress_start(&r->source->wanted->p),
+	if (!sample_read(s, r->file, progress_start(r->wanted),
 		r->start - (int64_t)f->delim_len))
 		s->len = 0;
 	while (
@@ -251,35 +254,72 @@ keep_previous_line(struct realign *r)
 	}
 }
 
+/* Compare the file with the stored lines. Call release() afterwards. */
+static enum bk_status
+compare(const struct stored_log *log, struct realign *r)
+{
+	enum bk_status status = stored_each_ledger(log, on_ledger, r);
+
+	if (r->failed)
+		status = BK_ENOMEM;
+	if (r->start == 0)
+		(void)source_skip_hole(r->source, r->file, &r->start);
+	else
+		keep_previous_line(r);
+	r->offset = r->common = r->start;
+	r->in_step = true;
+	while (status == BK_OK && r->nranges > 0 &&
+	    (r->in_step || !r->stops_at_gap)) {
+		const struct range *range = &r->ranges[--r->nranges];
+
+		/* A ledger that was started after an earlier change continues here. */
+		r->in_step |= range->offset == r->offset;
+		status = stored_each_line(log, range->ledger_id, on_line, r);
+		if (status == BK_ENOLEDGER)
+			status = BK_OK;
+	}
+	return (status);
+}
+
+static void
+release(struct realign *r)
+{
+	bk_buf_fini(&r->window);
+	free(r->ranges);
+}
+
 enum bk_status
 realign(const struct stored_log *log, const struct source *source,
     struct alignment *result)
 {
 	struct realign r = {.source = source,
-	    .file = source->suspect,
-	    .in_step = true};
-	enum bk_status status = stored_each_ledger(log, on_ledger, &r);
+	    .wanted = &source->wanted->p,
+	    .file = source->suspect};
+	enum bk_status status = compare(log, &r);
 
-	if (r.failed)
-		status = BK_ENOMEM;
-	if (r.start == 0)
-		(void)source_skip_hole(source, r.file, &r.start);
-	else
-		keep_previous_line(&r);
-	r.offset = r.common = r.start;
-	while (status == BK_OK && r.nranges > 0) {
-		const struct range *range = &r.ranges[--r.nranges];
-
-		/* A ledger that was started after an earlier change continues here. */
-		r.in_step |= range->offset == r.offset;
-		status = stored_each_line(log, range->ledger_id, on_line, &r);
-		if (status == BK_ENOLEDGER)
-			status = BK_OK;
-	}
 	*result = status == BK_OK ?
 	    conclude(&r) :
 	    (struct alignment){.result = ALIGN_DIFFERENT};
-	bk_buf_fini(&r.window);
-	free(r.ranges);
+	release(&r);
 	return (status);
+}
+
+enum bk_status
+realign_copy(const struct stored_log *log, const struct source *source,
+    const struct progress *p, bool *is_stored)
+{
+	struct realign r = {.source = source,
+	    .wanted = p,
+	    .file = content_new(source->path, &source->live),
+	    .stops_at_gap = true};
+	enum bk_status status = r.file != NULL ? compare(log, &r) : BK_ENOMEM;
+	int64_t end = r.offset + (int64_t)bk_buf_len(&r.window);
+	uint8_t byte;
+
+	/* A damaged file also seems to end early. */
+	*is_stored = status == BK_OK && r.cut_short && has_records(&r) &&
+	    content_read(r.file, &byte, 1, end) == 0;
+	content_free(r.file);
+	release(&r);
+	return (bk_waiting_can_help(status) ? status : BK_OK);
 }

@@ -13,4 +13,10 @@
 enum bk_status realign(const struct stored_log *log,
     const struct source *source, struct alignment *result);
 
+/* Set *is_stored if the file at the source's path is the start of the lines that the log has
+ * of the generation `p`, and is more than a header. This blocks. Return only errors that
+ * may be transient. */
+enum bk_status realign_copy(const struct stored_log *log,
+    const struct source *source, const struct progress *p, bool *is_stored);
+
 #endif

@@ -23,7 +23,7 @@ stored_each_ledger(const struct stored_log *log,
 
 struct line_callback {
 	const struct bk_framing_spec *framing;
-	void (*each)(void *arg, struct bk_bytes line);
+	bool (*each)(void *arg, struct bk_bytes line);
 	void *arg;
 };
 
@@ -41,18 +41,18 @@ on_entry(void *arg, const struct bk_read_entry *entry)
 		NULL) {
 		size_t len = (size_t)(end - rest.data);
 
-		callback->each(callback->arg,
-		    (struct bk_bytes){rest.data, len});
+		if (!callback->each(callback->arg,
+			(struct bk_bytes){rest.data, len}))
+			return (false);
 		rest = (struct bk_bytes){end + f->delim_len,
 		    rest.len - len - f->delim_len};
 	}
-	callback->each(callback->arg, rest);
-	return (true);
+	return (callback->each(callback->arg, rest));
 }
 
 enum bk_status
 stored_each_line(const struct stored_log *log, int64_t ledger_id,
-    void (*each)(void *arg, struct bk_bytes line), void *arg)
+    bool (*each)(void *arg, struct bk_bytes line), void *arg)
 {
 	struct line_callback callback = {&log->o->feed.input.framing, each,
 	    arg};

@@ -24,8 +24,9 @@ struct stored_log {
 enum bk_status stored_each_ledger(const struct stored_log *log,
     bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
     void *arg);
-/* Call each() for the lines of a ledger, in order. A record has several. */
+/* Call each() for the lines of a ledger, in order, until it returns false. A record has
+ * several. */
 enum bk_status stored_each_line(const struct stored_log *log, int64_t ledger_id,
-    void (*each)(void *arg, struct bk_bytes line), void *arg);
+    bool (*each)(void *arg, struct bk_bytes line), void *arg);
 
 #endif

@@ -99,7 +99,7 @@ match_skip_stored(struct source *s, struct generation *g,
 {
 	g->p.offset = p->offset;
 	g->p.before_delim = p->before_delim;
-	g->p.last = p->last;
+	g->p.last = p->key_id == g->p.key_id ? p->last : (struct mark){0};
 	g->started = s->modified = true;
 }
 

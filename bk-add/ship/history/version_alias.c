@@ -3,48 +3,61 @@
 
 #include "bk-add/ship/history/history_impl.h"
 
+#include "base/array.h"
 #include "base/file/path.h"
 
-struct name_search {
+struct version_search {
 	const char *base;
-	uint64_t hash;
-	bool found;
+	const struct position *p;
+	bool has_name, has_file;
 };
 
-static void
-compare_name(void *arg, const struct directory *d,
-    const struct directory_entry *e)
+static bool
+has_generation(const struct position *p, const struct file_info *info)
 {
-	struct name_search *search = arg;
-	struct bk_bytes name = bk_text_bytes(e->name);
-	struct bk_bytes plain = {name.data, names_plain_length(e->name)};
-
-	(void)d;
-	search->found |=
-	    names_relation(e->name, search->base) >= RELATION_LIKELY &&
-	    (mark_hash(name, NULL) == search->hash ||
-		mark_hash(plain, NULL) == search->hash);
+	for (size_t i = 0; i < p->n; i++)
+		if (file_info_is(info, p->generations[i].inode,
+			p->generations[i].birth))
+			return (true);
+	return (false);
 }
 
-/* Return whether `p` was stored under the name of one of the source's rotated files. */
-static bool
-is_position_of_version(const struct source *s, const struct position *p)
+static void
+compare_version(void *arg, const struct directory *d,
+    const struct directory_entry *e)
+{
+	struct version_search *search = arg;
+	struct bk_bytes name = bk_text_bytes(e->name);
+	struct bk_bytes plain = {name.data, names_plain_length(e->name)};
+	const struct position *p = search->p;
+
+	(void)d;
+	if (names_relation(e->name, search->base) < RELATION_LIKELY &&
+	    !names_is_compressed(e->name, search->base))
+		return;
+	search->has_name |= mark_hash(name, NULL) == p->horizon.name ||
+	    mark_hash(plain, NULL) == p->horizon.name;
+	search->has_file |= has_generation(p, &e->info);
+}
+
+/* Find out whether one of the source's rotated files has the name under which `p` was stored,
+ * or is a file of `p`. */
+static struct version_search
+search_versions(const struct source *s, const struct position *p)
 {
 	/* The position of a symbolic link may have the name of a former target, which is a
 	 * version of the link's name. */
-	struct name_search search = {bk_base_name(s->target != NULL ?
-					     s->target :
-					     s->path),
-	    p->horizon.name, false};
+	struct version_search search = {.base = bk_base_name(s->target != NULL ?
+						s->target :
+						s->path),
+	    .p = p};
 
-	for (size_t i = 0; i < p->n; i++)
-		if (file_info_is(&s->live, p->generations[i].inode,
-			p->generations[i].birth))
-			return (false);
+	if (has_generation(p, &s->live))
+		return (search);
 	for (size_t i = 0; i < s->watcher.ndirectories; i++)
 		directory_find_related(s->watcher.directories[i], search.base,
-		    compare_name, &search);
-	return (search.found);
+		    compare_version, &search);
+	return (search);
 }
 
 enum alias
@@ -55,7 +68,7 @@ version_alias(struct source *s, const struct position *p)
 
 	if (p->horizon.name == s->horizon.name)
 		return (alias);
-	if (alias == ALIAS_SAME && is_position_of_version(s, p))
+	if (alias == ALIAS_SAME && search_versions(s, p).has_name)
 		return (ALIAS_NONE);
 	/* Such a file may have been renamed and compressed since, but has kept its time. */
 	for (size_t i = 0; i < p->n && alias == ALIAS_NONE; i++) {
@@ -67,4 +80,54 @@ version_alias(struct source *s, const struct position *p)
 			alias = ALIAS_ROTATED;
 	}
 	return (alias);
+}
+
+bool
+version_remember(struct source *s, const struct position *own,
+    const struct position *p)
+{
+	struct version_search search;
+
+	if (p->horizon.name == s->horizon.name)
+		return (true);
+	search = search_versions(s, p);
+	if (!search.has_name && !search.has_file)
+		return (true);
+	for (size_t i = 0; i < p->n; i++) {
+		const struct progress *g = &p->generations[i];
+
+		if (own != NULL && g->mtime < own->horizon.modified)
+			continue;
+		if (BK_ARRAY_GROW(s->versions, s->nversions) == -1)
+			return (false);
+		s->versions[s->nversions++] = *g;
+	}
+	return (true);
+}
+
+/* The content alone is not enough, because `p` may have marked only a header. */
+static bool
+holds_version(const struct source *s, const struct progress *p,
+    struct content *c)
+{
+	bool has_grown =
+	    file_info_is(&c->info, p->inode, p->birth) && p->seen.len > 0;
+
+	return ((has_time(&c->info, p->mtime) || has_grown) &&
+	    generation_matches(s, p, c) &&
+	    mark_matches(&p->seen, c, source_key(s, p)));
+}
+
+void
+version_skip_stored(struct source *s, struct generation *g)
+{
+	if (g->file == NULL || g->busy || g->p.head.len == 0 ||
+	    g->p.offset > progress_start(&g->p))
+		return;
+	for (size_t i = 0; i < s->nversions; i++) {
+		const struct progress *p = &s->versions[i];
+
+		if (p->offset > g->p.offset && holds_version(s, p, g->file))
+			match_skip_stored(s, g, p);
+	}
 }

@@ -175,6 +175,49 @@ source_alias(struct source *s, const struct position *p)
 	return (alias);
 }
 
+/* Return the file at the path if it has the first line of `g`, or NULL. */
+static struct content *
+live_with_first_line(const struct source *s, const struct progress *g)
+{
+	const struct generation *live = source_live_generation(s);
+	bool has_first_line = live != NULL && live->file != NULL &&
+	    g->head.len > 0 && live->p.head.end == g->head.end &&
+	    (live->p.key_id != g->key_id ?
+		    source_has_first_line(s, g, live->file) :
+		    live->p.head.hash == g->head.hash);
+
+	return (has_first_line ? live->file : NULL);
+}
+
+bool
+source_may_be_partial_copy(const struct source *s, const struct position *p,
+    const struct progress *g)
+{
+	struct content *c = live_with_first_line(s, g);
+
+	return (c != NULL && p->horizon.name != s->horizon.name &&
+	    !file_info_is(&c->info, g->inode, g->birth) &&
+	    is_named_after(s, p->horizon.name, RELATION_LIKELY) &&
+	    content_size(c) < g->offset);
+}
+
+bool
+source_repeats(const struct source *s, const struct position *p)
+{
+	for (size_t i = 0; i < p->n; i++) {
+		const struct progress *g = &p->generations[i];
+		struct content *c = live_with_first_line(s, g);
+		bool exceeds_header =
+		    g->offset >= SAMPLE_MAX && g->last.len + g->seen.len > 0;
+
+		if (c != NULL && exceeds_header && content_is_compressed(c) &&
+		    generation_matches(s, g, c) &&
+		    mark_matches(&g->seen, c, source_key(s, g)))
+			return (true);
+	}
+	return (false);
+}
+
 static void
 try_newer(void *arg, const struct directory *d, const struct directory_entry *e)
 {

@@ -372,5 +372,6 @@ source_fini(struct source *s)
 	free(w->directories);
 	free(s->generations);
 	free(s->held);
+	free(s->versions);
 	free(s->target);
 }

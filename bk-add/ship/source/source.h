@@ -27,6 +27,9 @@ struct generation {
 	/* True if the content has moved to another file, to which the
 	 * application does not write. */
 	bool copied;
+	/* The file that held it according to the loaded position. */
+	uint64_t loaded_inode;
+	int64_t loaded_birth;
 	/* True while it is undecided what became of the content. `suspects`
 	 * counts the files that were compared with the log in vain. */
 	bool lost;
@@ -148,6 +151,11 @@ struct source {
 	bool leaves_path;
 	/* True if that holds only until the other source can read its log. */
 	bool is_postponed;
+	/* What runs on single rotated files have stored; see version_alias.h. */
+	struct progress *versions;
+	size_t nversions;
+	/* The file at `path` if it is only a partial copy of stored lines, or zero. */
+	struct file_info stored_copy;
 
 	/* The remaining members are private. */
 	struct horizon horizon;
@@ -278,6 +286,13 @@ enum alias {
 };
 
 enum alias source_alias(struct source *s, const struct position *p);
+/* Return whether the file at the path is named like a rotated version of the file of `p`, and
+ * begins like its generation `g`, but ends within the stored part. */
+bool source_may_be_partial_copy(const struct source *s,
+    const struct position *p, const struct progress *g);
+/* Return whether the file at the path is compressed, and has all the stored lines of a
+ * generation of `p`, which are too many for a header. */
+bool source_repeats(const struct source *s, const struct position *p);
 /* Return whether `p` is the position of a file with the same name, and the source has been
  * rotated since.
  * If `p` is NULL, return whether the file has any rotated version. */

@@ -120,6 +120,8 @@ load(struct source *s, const struct position *p)
 		if ((g = generation_insert(s, i)) == NULL)
 			break;
 		g->p = p->generations[i];
+		g->loaded_inode = g->p.inode;
+		g->loaded_birth = g->p.birth;
 		g->started = g->lost = true;
 		g->fresh = false;
 		g->was_empty = progress_is_empty(&g->p);
@@ -223,6 +225,20 @@ prune(struct source *s, const struct generation *current)
 	}
 }
 
+/* Return the progress to record for `g`. A run on a copy leaves the generation with its
+ * original, which may still grow. */
+static struct progress
+recorded_progress(const struct source *s, const struct generation *g)
+{
+	struct progress p = g->p;
+
+	if (s->single && !p.rotated && g->loaded_inode != 0) {
+		p.inode = g->loaded_inode;
+		p.birth = g->loaded_birth;
+	}
+	return (p);
+}
+
 void
 source_position(struct source *s, struct generation *current,
     struct position *p)
@@ -248,7 +264,7 @@ source_position(struct source *s, struct generation *current,
 		if (excess > 0 && is_dispensable(g, current, pinned))
 			excess--;
 		else if (g->started)
-			p->generations[p->n++] = g->p;
+			p->generations[p->n++] = recorded_progress(s, g);
 	}
 	if (p->n == 0)
 		p->generations[p->n++] = (struct progress){.rotated = true,

@@ -138,12 +138,13 @@ stored_each_ledger(const struct stored_log *log,
 
 enum bk_status
 stored_each_line(const struct stored_log *log, int64_t ledger_id,
-    void (*each)(void *arg, struct bk_bytes line), void *arg)
+    bool (*each)(void *arg, struct bk_bytes line), void *arg)
 {
 	(void)log;
 	for (size_t i = 0; i < logs.nlines; i++)
-		if (logs.lines[i].ledger_id == ledger_id)
-			each(arg, bk_text_bytes(logs.lines[i].text));
+		if (logs.lines[i].ledger_id == ledger_id &&
+		    !each(arg, bk_text_bytes(logs.lines[i].text)))
+			break;
 	return (BK_OK);
 }
 

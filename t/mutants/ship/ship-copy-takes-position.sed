@@ -1,0 +1,6 @@
+# bk-add/ship/source/source_position.c
+# A run on a copy leaves the position with the original file.
+# test: t/system/bk-add/files/ship-archives.bats
+# case: a run on a copy leaves the position with the file, which still grows
+# expect: all_have
+s/if (s->single && !p.rotated/if (false \&\& s->single \&\& !p.rotated/
