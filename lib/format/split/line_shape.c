@@ -177,7 +177,8 @@ shape_by_name(struct bk_bytes line)
 	if (dot != NULL && at < end && *at == '(' && end[-1] == ')')
 		return (BK_LINE_END);
 	if (dot != NULL && (is_class || at == end) &&
-	    (ends_with(name, "Exception") || ends_with(name, "Error")))
+	    (ends_with(name, "Exception") || ends_with(name, "Error") ||
+		contains(name, "Exception$")))
 		return (BK_LINE_EXCEPTION);
 	if (is_class || contains(name, "Error") ||
 	    contains(name, "Exception") || ends_with(name, "RemoteTraceback") ||

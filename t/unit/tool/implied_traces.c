@@ -356,6 +356,22 @@ test_trace_variants(void)
 }
 
 static void
+test_nested_exception(void)
+{
+	tap_case("a nested class that is not in an exception starts an entry");
+	add(STARTS, DATED "\n");
+	add(STARTS, "shop.ExceptionMapper$Page: GET /health\n");
+	add(STARTS, DATED);
+	check();
+
+	tap_case("a class nested in an exception joins without frames");
+	add(STARTS,
+	    DATED "\nfeign.FeignException$NotFound: [404] during [GET]\n");
+	add_requests(STARTS, 2);
+	check();
+}
+
+static void
 test_json(void)
 {
 	tap_case("each object in a file of JSON lines starts an entry");
@@ -422,6 +438,7 @@ main(void)
 	test_other_lines();
 	test_traces();
 	test_trace_variants();
+	test_nested_exception();
 	test_json();
 	test_random();
 	return (tap_done());
