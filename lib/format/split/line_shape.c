@@ -225,6 +225,32 @@ bk_line_shape(struct bk_bytes line)
 	return (is_closing(line) ? BK_LINE_END : shape_by_name(line));
 }
 
+/* Return the first word without its colon if it ends in one, or else no bytes. */
+static struct bk_bytes
+label_of(struct bk_bytes line)
+{
+	const uint8_t *space = memchr(line.data, ' ', line.len);
+
+	line.len = space != NULL ? (size_t)(space - line.data) : 0;
+	line.len = ends_with(line, ":") ? line.len - 1 : 0;
+	return (line);
+}
+
+static bool
+has_lowercase(struct bk_bytes word)
+{
+	for (size_t i = 0; i < word.len; i++)
+		if (word.data[i] >= 'a' && word.data[i] <= 'z')
+			return (true);
+	return (false);
+}
+
+bool
+bk_line_names_class(struct bk_bytes line)
+{
+	return (has_lowercase(label_of(line)));
+}
+
 uint64_t
 bk_line_first_word(struct bk_bytes line)
 {

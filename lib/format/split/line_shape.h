@@ -28,6 +28,8 @@ bk_line_is_indented(struct bk_bytes line)
 }
 
 enum bk_line_shape bk_line_shape(struct bk_bytes line);
+/* Return whether the line begins with a class name and ": ", as in "Timeout: no response". */
+bool bk_line_names_class(struct bk_bytes line);
 /* Return up to seven bytes of the line's first word, packed into an integer that is not 0.
  * Each run of digits counts as one "0", so words that differ only in numbers are equal. */
 uint64_t bk_line_first_word(struct bk_bytes line);

@@ -44,6 +44,8 @@ struct bk_traces {
 		uint8_t tail;
 		/* True between the head of a trace and its first frame. */
 		bool has_head;
+		/* True between Python's "Traceback" line and the exception after its frames. */
+		bool awaits_exception;
 		/* True if a JSON object has started a record since the last dated line. */
 		bool follows_object;
 	} at;

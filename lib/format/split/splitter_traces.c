@@ -6,6 +6,7 @@
  * prints after its frames. line_shape.h recognizes a frame, and the head with which a trace
  * begins. The record waits until it is known whether a line leads to a frame.
  */
+#include "base/text/prefix.h"
 #include "format/split/line_shape.h"
 #include "format/split/splitter_impl.h"
 
@@ -204,12 +205,16 @@ bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
 	struct bk_trace_position *p = &t->at;
 	enum bk_line_shape shape = bk_line_shape(line);
 	enum bk_joining joining = BK_LINE_JOINS;
+	bool is_exception = p->awaits_exception && p->tail == TAIL_MAX &&
+	    !is_frame(shape) && shape != BK_LINE_EMPTY;
 
 	if (shape == BK_LINE_EXCEPTION)
 		shape = p->tail > 0 ? BK_LINE_HEAD : BK_LINE_SURE_HEAD;
 	/* Python's exception ends a trace instead of beginning one. */
 	if (shape == BK_LINE_HEAD && p->tail == TAIL_MAX)
 		shape = BK_LINE_TEXT;
+	if (is_exception && bk_line_names_class(line))
+		shape = BK_LINE_END;
 	if (is_frame(shape)) {
 		p->last = BK_LAST_FRAME;
 		p->leading = p->stray = 0;
@@ -222,6 +227,8 @@ bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
 	    (joining = judge_text(c, line, at, shape)) == BK_LINE_WAITS) {
 		return (joining);
 	}
+	p->awaits_exception = (p->awaits_exception && !is_exception) ||
+	    (shape == BK_LINE_SURE_HEAD && bk_begins_with(line, "Traceback"));
 	count_down(&p->leading);
 	count_down(&p->stray);
 	return (joining);

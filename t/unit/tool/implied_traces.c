@@ -371,6 +371,41 @@ test_nested_exception(void)
 	check();
 }
 
+#define PYTHON_FRAMES \
+	"Traceback (most recent call last):\n  File \"a\"\n    f()\n"
+
+static void
+test_python_exception(void)
+{
+	static const char *const requests[] =
+	    {"INFO:     10.0.0.1:40002 - \"GET /health HTTP/1.1\" 200 OK\n",
+		"INFO: GET /health\n", "GET /health 200\n",
+		"localhost:80 GET /health\n"};
+
+	tap_case("a request is not taken for the exception of Python");
+	for (size_t i = 0; i < sizeof(requests) / sizeof(*requests); i++) {
+		add(STARTS, DATED PYTHON_FRAMES);
+		add(STARTS, requests[i]);
+	}
+	add(STARTS, DATED PYTHON_TRACE);
+	add(STARTS, "web: GET /health 200\n");
+	add(STARTS,
+	    DATED PYTHON_TRACE
+	    "Stack (most recent call last):\n  File \"a\"\n");
+	add(STARTS, "web: GET /health 200\n");
+	check_resumed();
+
+	tap_case("the exception of Python joins even if it resembles an entry");
+	add(STARTS, DATED PYTHON_FRAMES "Timeout: GET /api/x 502\n");
+	add_requests(STARTS, 2);
+	add(STARTS, DATED PYTHON_FRAMES "socket.timeout: GET /api/x\n");
+	add(STARTS, DATED);
+	repeat(STARTS, 3, "Timeout: retrying\n");
+	add(STARTS, DATED PYTHON_FRAMES "Timeout: no response\n");
+	add(STARTS, "Timeout: retrying\n");
+	check();
+}
+
 static void
 test_json(void)
 {
@@ -439,6 +474,7 @@ main(void)
 	test_traces();
 	test_trace_variants();
 	test_nested_exception();
+	test_python_exception();
 	test_json();
 	test_random();
 	return (tap_done());
