@@ -17,8 +17,8 @@ static const struct {
 } prefixes[] = {{"java.", BK_LINE_SURE_HEAD},
     {"Caused by: ", BK_LINE_SURE_HEAD}, {"SEVERE: ", BK_LINE_HEAD},
     {"Traceback (most recent", BK_LINE_SURE_HEAD},
-    {"During handling of the above exception", BK_LINE_FRAME},
-    {"The above exception was the direct cause", BK_LINE_FRAME},
+    {"During handling of the above exception", BK_LINE_CHAIN},
+    {"The above exception was the direct cause", BK_LINE_CHAIN},
     /* The asyncio module of Python prints these before a trace. */
     {"future: <", BK_LINE_HEAD}, {"handle: <", BK_LINE_HEAD},
     {"protocol: <", BK_LINE_HEAD}, {"socket: <", BK_LINE_HEAD},

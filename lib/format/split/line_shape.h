@@ -10,8 +10,9 @@ enum bk_line_shape {
 	 * frame of PHP or Ruby, a register in a crash report of Go, or a fixed sentence. */
 	BK_LINE_FRAME,
 	BK_LINE_PYTHON_FRAME, /* The exception follows the frames. */
-	BK_LINE_HEAD,         /* It begins a trace if a frame follows. */
-	BK_LINE_SURE_HEAD,    /* It begins a trace, even one without frames. */
+	BK_LINE_CHAIN, /* Python prints it between chained exceptions. It counts as a frame. */
+	BK_LINE_HEAD,      /* It begins a trace if a frame follows. */
+	BK_LINE_SURE_HEAD, /* It begins a trace, even one without frames. */
 	BK_LINE_EXCEPTION, /* A sure head, unless it follows Python's frames. */
 	BK_LINE_PANIC, /* It begins a panic of Rust, whose message is the next line. */
 	BK_LINE_END, /* It may follow the last frame, as a closing brace does. */

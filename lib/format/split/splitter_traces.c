@@ -26,6 +26,7 @@ struct outlook {
 	uint8_t lines; /* The lines before that end. */
 	/* How many of those lines begin with the same word as the first. */
 	uint8_t series;
+	bool is_chained; /* True if the frame is a BK_LINE_CHAIN. */
 };
 
 static void
@@ -72,7 +73,8 @@ is_head(enum bk_line_shape shape)
 static bool
 is_frame(enum bk_line_shape shape)
 {
-	return (shape == BK_LINE_FRAME || shape == BK_LINE_PYTHON_FRAME);
+	return (shape == BK_LINE_FRAME || shape == BK_LINE_PYTHON_FRAME ||
+	    shape == BK_LINE_CHAIN);
 }
 
 static bool
@@ -89,7 +91,7 @@ find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
     bool has_head, bool allows_head)
 {
 	struct bk_time_finder finder = c->log->dater->finder;
-	struct outlook o = {NO_FRAME, 1, 1};
+	struct outlook o = {NO_FRAME, 1, 1, false};
 	size_t limit = at + c->spec.max;
 	struct bk_bytes line = {0};
 	int64_t ms;
@@ -107,6 +109,7 @@ find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
 			break;
 		shape = bk_line_shape(line);
 		word = bk_line_first_word(line);
+		o.is_chained = shape == BK_LINE_CHAIN;
 		if (is_frame(shape))
 			o.end = FRAME;
 		if (is_frame(shape) || (is_head(shape) && !allows_head) ||
@@ -163,6 +166,8 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 	uint64_t word = bk_line_first_word(line);
 	bool has_head = p->has_head || is_head(shape);
 	bool is_usual = is_routine(t, shape, word);
+	/* After Python's frames, only a chained exception shows that a routine line is quoted. */
+	bool needs_chain = is_usual && !has_head && p->tail > 0;
 	bool follows_start =
 	    p->last == BK_LAST_TITLE || p->last == BK_LAST_FRAME;
 	bool needs_no_frame = shape == BK_LINE_PANIC ||
@@ -173,12 +178,15 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 
 	if (p->leading > 0)
 		return (extend_trace(p, shape));
+	has_head |= needs_chain;
 	if (is_head(shape) || (p->stray == 0 && (has_head || !is_usual))) {
 		o = find_frame(c, at + line.len + c->spec.delim_len, word,
 		    has_head, has_head && !is_usual);
 		if (o.end == PAUSE && at > 0 && !c->eof &&
 		    !c->log->record.is_flushed)
 			return (BK_LINE_WAITS);
+		if (needs_chain && !o.is_chained)
+			o.end = NO_FRAME;
 		p->leading = o.end == FRAME ? o.lines : 0;
 		p->stray = o.end == NO_FRAME && !has_head ? o.lines : 0;
 	}

@@ -407,6 +407,29 @@ test_python_exception(void)
 }
 
 static void
+test_python_chain(void)
+{
+	tap_case("messages after the last exception of Python are entries");
+	add(STARTS, DATED PYTHON_TRACE);
+	add(STARTS, "ERROR: no match\n");
+	add(STARTS, "WARNING: old pip\n  indented\n");
+	add(STARTS, DATED PYTHON_TRACE);
+	add_requests(STARTS, 3);
+	add_trace(STARTS, 1);
+	check();
+
+	tap_case("a message between chained exceptions may quote entries");
+	add(STARTS,
+	    DATED PYTHON_TRACE
+	    "ERROR: no match\nWARNING: old pip\n\n"
+	    "The above exception was the direct cause:\n\n" PYTHON_TRACE
+	    "pip says\nWARNING: old pip\n\n"
+	    "During handling of the above exception:\n\n" PYTHON_TRACE);
+	add_requests(STARTS, 2);
+	check();
+}
+
+static void
 test_json(void)
 {
 	tap_case("each object in a file of JSON lines starts an entry");
@@ -475,6 +498,7 @@ main(void)
 	test_trace_variants();
 	test_nested_exception();
 	test_python_exception();
+	test_python_chain();
 	test_json();
 	test_random();
 	return (tap_done());
