@@ -251,6 +251,26 @@ bk_line_names_class(struct bk_bytes line)
 	return (has_lowercase(label_of(line)));
 }
 
+bool
+bk_line_names_level(struct bk_bytes line)
+{
+	struct bk_bytes label = label_of(line);
+	size_t text = label.len + 2;
+
+	return (label.len > 0 && !has_lowercase(label) &&
+	    (text == line.len || line.data[text] != ' '));
+}
+
+enum bk_line_header
+bk_line_header(struct bk_bytes line)
+{
+	/* An example is "Mar 09, 2026 2:05:07 PM shop.Cart total". */
+	if (line.len > 6 && line.data[6] == ',' && line.data[3] == ' ' &&
+	    (contains(line, " AM ") || contains(line, " PM ")))
+		return (BK_HEADER_JAVA);
+	return (BK_HEADER_NONE);
+}
+
 uint64_t
 bk_line_first_word(struct bk_bytes line)
 {

@@ -22,6 +22,12 @@ enum bk_line_shape {
 	BK_LINE_TEXT,
 };
 
+/* The dated lines whose form identifies the next line. */
+enum bk_line_header {
+	BK_HEADER_NONE,
+	BK_HEADER_JAVA, /* java.util.logging prints the level and the message next. */
+};
+
 static inline bool
 bk_line_is_indented(struct bk_bytes line)
 {
@@ -29,6 +35,10 @@ bk_line_is_indented(struct bk_bytes line)
 }
 
 enum bk_line_shape bk_line_shape(struct bk_bytes line);
+enum bk_line_header bk_line_header(struct bk_bytes dated_line);
+/* Return whether the line begins with a level and one space, as in "INFO: started". uvicorn
+ * pads its levels with more spaces. */
+bool bk_line_names_level(struct bk_bytes line);
 /* Return whether the line begins with a class name and ": ", as in "Timeout: no response". */
 bool bk_line_names_class(struct bk_bytes line);
 /* Return up to seven bytes of the line's first word, packed into an integer that is not 0.

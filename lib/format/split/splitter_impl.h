@@ -4,6 +4,7 @@
 
 #include "format/split/container_line.h"
 #include "format/split/line_dater.h"
+#include "format/split/line_shape.h"
 
 #include <string.h>
 
@@ -38,6 +39,8 @@ struct bk_traces {
 	/* The position of the next line. */
 	struct bk_trace_position {
 		uint8_t last; /* An enum bk_last_line. */
+		/* The enum bk_line_header of the previous line. */
+		uint8_t header;
 		/* How many of the next lines are known to lead to a frame, and known not to. */
 		uint8_t leading, stray;
 		/* How many more lines may join the trace without a frame. */
@@ -155,9 +158,10 @@ void bk_splitter_suggest_container(struct bk_splitter *c);
 enum bk_joining { BK_LINE_STARTS, BK_LINE_JOINS, BK_LINE_WAITS };
 
 static inline void
-bk_traces_note_dated(struct bk_traces *t)
+bk_traces_note_dated(struct bk_traces *t, struct bk_bytes line)
 {
-	t->at = (struct bk_trace_position){.last = BK_LAST_TITLE};
+	t->at = (struct bk_trace_position){.last = BK_LAST_TITLE,
+	    .header = (uint8_t)bk_line_header(line)};
 }
 
 /* Decide whether the undated line at the offset `at` starts a record or joins the current one.

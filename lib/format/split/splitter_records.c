@@ -141,7 +141,7 @@ next_record(struct bk_splitter *c, struct bk_split_entry *cut, int64_t *line_ms,
 		if (r->len == 0 && !(c->log->dater->has_records |= starts))
 			return (false);
 		if (joins_only_traces && starts) {
-			bk_traces_note_dated(&c->log->traces);
+			bk_traces_note_dated(&c->log->traces, line);
 		} else if (joins_only_traces) {
 			enum bk_joining joining =
 			    bk_splitter_judge(c, line, r->len);

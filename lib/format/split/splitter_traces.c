@@ -85,7 +85,8 @@ has_json_lines(const struct bk_splitter *c)
 }
 
 /* Search for the frame to which the line before the offset `at` leads. The message after a head
- * may quote routine lines, but a head that follows those belongs to another trace. */
+ * may quote routine lines, but a head that follows those belongs to another trace. If there is no
+ * head yet, `allows_head` applies only to the line at `at`. */
 static struct outlook
 find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
     bool has_head, bool allows_head)
@@ -115,6 +116,8 @@ find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
 		if (is_frame(shape) || (is_head(shape) && !allows_head) ||
 		    (shape == BK_LINE_OBJECT && has_json_lines(c)))
 			break;
+		has_head |= is_head(shape);
+		allows_head &= has_head;
 		if (is_routine(&c->log->traces, shape, word)) {
 			allows_head = false;
 			if (!has_head)
@@ -168,6 +171,8 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 	bool is_usual = is_routine(t, shape, word);
 	/* After Python's frames, only a chained exception shows that a routine line is quoted. */
 	bool needs_chain = is_usual && !has_head && p->tail > 0;
+	bool is_java_message =
+	    p->header == BK_HEADER_JAVA && bk_line_names_level(line);
 	bool follows_start =
 	    p->last == BK_LAST_TITLE || p->last == BK_LAST_FRAME;
 	bool needs_no_frame = shape == BK_LINE_PANIC ||
@@ -179,9 +184,10 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 	if (p->leading > 0)
 		return (extend_trace(p, shape));
 	has_head |= needs_chain;
-	if (is_head(shape) || (p->stray == 0 && (has_head || !is_usual))) {
+	if (is_head(shape) || is_java_message ||
+	    (p->stray == 0 && (has_head || !is_usual))) {
 		o = find_frame(c, at + line.len + c->spec.delim_len, word,
-		    has_head, has_head && !is_usual);
+		    has_head, is_java_message || (has_head && !is_usual));
 		if (o.end == PAUSE && at > 0 && !c->eof &&
 		    !c->log->record.is_flushed)
 			return (BK_LINE_WAITS);
@@ -237,6 +243,7 @@ bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
 	}
 	p->awaits_exception = (p->awaits_exception && !is_exception) ||
 	    (shape == BK_LINE_SURE_HEAD && bk_begins_with(line, "Traceback"));
+	p->header = BK_HEADER_NONE;
 	count_down(&p->leading);
 	count_down(&p->stray);
 	return (joining);
@@ -261,7 +268,7 @@ bk_splitter_resume(struct bk_splitter *c, struct bk_bytes text,
 	for (size_t at = 0; bk_splitter_line_at(old, at, &line);
 	     at += line.len + c->spec.delim_len) {
 		if (bk_time_finder_read(finder, line, &ms))
-			bk_traces_note_dated(&old->log->traces);
+			bk_traces_note_dated(&old->log->traces, line);
 		else
 			(void)bk_splitter_judge(old, line, at);
 	}

@@ -429,6 +429,50 @@ test_python_chain(void)
 	check();
 }
 
+#define JUL_HEADER "Mar 09, 2021 2:05:07 PM shop.Cart total\n"
+#define JAVA_TRACE "java.lang.IllegalStateException: x\n\tat a.B.c(B.java:1)\n"
+
+static void
+test_java_logging(void)
+{
+	static const char *const messages[] = {"WARNING: failed\n",
+	    "INFO: GET /orders failed\n", "CONFIG: failed\n", "FINE: failed\n",
+	    "FINER: THROW\n", "FINEST: failed\r\n"};
+
+	tap_case("a java.util.logging message joins no independent line");
+	add(STARTS, JUL_HEADER);
+	add(STARTS, "INFO:     Shutting down\n");
+	add(STARTS, JAVA_TRACE);
+	add(STARTS, JUL_HEADER);
+	add(STARTS, "INFO: started\n");
+	add_requests(STARTS, 2);
+	add(JOINS, "  indented\n");
+	add(STARTS, JUL_HEADER);
+	add(STARTS, "INFO: started\n");
+	add(STARTS, "served\n");
+	add(STARTS, JAVA_TRACE);
+	check();
+
+	tap_case("a severity after another kind of dated line starts an entry");
+	add(STARTS, DATED);
+	add(STARTS, "WARNING: slow\n");
+	add(STARTS, JAVA_TRACE);
+	check();
+
+	tap_case("a java.util.logging message of any level joins its trace");
+	for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++) {
+		for (size_t n = 0; n < 3; n++) {
+			add(STARTS, JUL_HEADER);
+			add(STARTS, messages[i]);
+		}
+		add(STARTS, JUL_HEADER);
+		add(JOINS, messages[i]);
+		add(JOINS, JAVA_TRACE "\n");
+		add_requests(STARTS, 2);
+		check_resumed();
+	}
+}
+
 static void
 test_json(void)
 {
@@ -499,6 +543,7 @@ main(void)
 	test_nested_exception();
 	test_python_exception();
 	test_python_chain();
+	test_java_logging();
 	test_json();
 	test_random();
 	return (tap_done());
