@@ -74,6 +74,17 @@ is_ruby_frame(struct bk_bytes line)
 	return (line.data[line.len - 1] == '\'' && contains(line, ":in "));
 }
 
+/* An example is "/srv/cart.go:12 (0x617a44)". No indented line follows if the source file is
+ * not installed. */
+static bool
+is_gin_frame(struct bk_bytes line)
+{
+	return (ends_with(line, ")") && contains(line, " (0x") &&
+	    (contains(line, ".go:") || contains(line, ".s:")) &&
+	    memchr(line.data, ' ', line.len) ==
+		memrchr(line.data, ' ', line.len));
+}
+
 /* An example is "rax    0x1f". */
 static bool
 is_register(struct bk_bytes line)
@@ -189,10 +200,13 @@ shape_by_name(struct bk_bytes line)
 	return (is_source_location(line) ? BK_LINE_HEAD : BK_LINE_TEXT);
 }
 
-/* Node.js closes the properties of an error with "}", and Laravel its trace with "\"}". */
+/* Node.js closes the properties of an error with "}", and Laravel its trace with "\"}".
+ * Gin resets the terminal's color after a trace. */
 static bool
 is_closing(struct bk_bytes line)
 {
+	if (line.len == 4)
+		return (bk_begins_with(line, "\033[0m"));
 	return (line.len <= 3 &&
 	    (line.data[line.len - 1] == '}' || *line.data == '}' ||
 		*line.data == ']'));
@@ -212,7 +226,8 @@ bk_line_shape(struct bk_bytes line)
 		return (BK_LINE_EMPTY);
 	if (is_object(line))
 		return (BK_LINE_OBJECT);
-	if (is_php_frame(line) || is_ruby_frame(line) || is_register(line) ||
+	if (is_php_frame(line) || is_ruby_frame(line) || is_gin_frame(line) ||
+	    is_register(line) ||
 	    (bk_begins_with(line, "goroutine ") &&
 		line.data[line.len - 1] == ':'))
 		return (BK_LINE_FRAME);
@@ -268,6 +283,9 @@ bk_line_header(struct bk_bytes line)
 	if (line.len > 6 && line.data[6] == ',' && line.data[3] == ' ' &&
 	    (contains(line, " AM ") || contains(line, " PM ")))
 		return (BK_HEADER_JAVA);
+	if (ends_with(line, " panic recovered:") &&
+	    contains(line, "[Recovery] "))
+		return (BK_HEADER_GIN);
 	return (BK_HEADER_NONE);
 }
 

@@ -7,7 +7,7 @@
 enum bk_line_shape {
 	BK_LINE_EMPTY,
 	/* An indented line, or a line of a trace that is printed without indentation: a stack
-	 * frame of PHP or Ruby, a register in a crash report of Go, or a fixed sentence. */
+	 * frame of PHP, Ruby or Gin, a register in a crash report of Go, or a fixed sentence. */
 	BK_LINE_FRAME,
 	BK_LINE_PYTHON_FRAME, /* The exception follows the frames. */
 	BK_LINE_CHAIN, /* Python prints it between chained exceptions. It counts as a frame. */
@@ -26,6 +26,7 @@ enum bk_line_shape {
 enum bk_line_header {
 	BK_HEADER_NONE,
 	BK_HEADER_JAVA, /* java.util.logging prints the level and the message next. */
+	BK_HEADER_GIN, /* Gin prints the request or the value of a panic next, then frames. */
 };
 
 static inline bool

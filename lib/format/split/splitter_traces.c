@@ -222,6 +222,8 @@ bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
 	bool is_exception = p->awaits_exception && p->tail == TAIL_MAX &&
 	    !is_frame(shape) && shape != BK_LINE_EMPTY;
 
+	if (p->header == BK_HEADER_GIN && !is_frame(shape))
+		shape = BK_LINE_HEAD;
 	if (shape == BK_LINE_EXCEPTION)
 		shape = p->tail > 0 ? BK_LINE_HEAD : BK_LINE_SURE_HEAD;
 	/* Python's exception ends a trace instead of beginning one. */

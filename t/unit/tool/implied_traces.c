@@ -473,6 +473,46 @@ test_java_logging(void)
 	}
 }
 
+#define GIN_DATED "2021/03/09 14:05:07 served\n"
+#define GIN_HEADER \
+	"\033[31m2021/03/09 14:05:07 [Recovery] 2021/03/09 - 14:05:07 panic recovered:\n"
+#define GIN_DUMP "GET /a HTTP/1.1\r\nHost: shop\r\nAccept: */*\r\n\r\n\n"
+#define GIN_FRAME "/srv/main.go:3 (0x617a44)\n"
+
+static void
+test_gin(void)
+{
+	static const char *const panics[] = {GIN_DUMP
+	    "boom\n" GIN_FRAME "\tmain.func1: panic(\"boom\")\n",
+	    GIN_DUMP "Error 1062: duplicate\n" GIN_FRAME GIN_FRAME,
+	    "GET /orders failed\n" GIN_FRAME};
+
+	tap_case(
+	    "requests join only the header of Gin, and only before frames");
+	add(STARTS, "2021/03/09 14:05:07 panic recovered:\n");
+	add_requests(STARTS, 2);
+	add(JOINS, "  indented\n");
+	add(STARTS, GIN_HEADER);
+	add_requests(STARTS, 3);
+	add(STARTS, GIN_DATED);
+	repeat(STARTS, 2, "mapped page:3 (0x617a44)\n");
+	add(STARTS, GIN_DATED);
+	check();
+
+	for (size_t i = 0; i < sizeof(panics) / sizeof(*panics); i++) {
+		tap_case("variant %zu of a panic that Gin recovers stays whole",
+		    i);
+		for (size_t n = 0; n < 3; n++) {
+			add(STARTS, GIN_DATED "\n\n");
+			add(STARTS, GIN_HEADER);
+			add(JOINS, panics[i]);
+			add(JOINS, "\033[0m\n");
+			repeat(STARTS, n, "\033[0mGET /health 200\n");
+		}
+		check_resumed();
+	}
+}
+
 static void
 test_json(void)
 {
@@ -544,6 +584,7 @@ main(void)
 	test_python_exception();
 	test_python_chain();
 	test_java_logging();
+	test_gin();
 	test_json();
 	test_random();
 	return (tap_done());
