@@ -377,19 +377,43 @@ test_doubtful_beginnings(void)
 	}
 	bk_time_finder_choose(&f);
 	expect(&f, "1615295107 ends 2022-01-01 00:00:00", MARCH_9);
+}
 
-	tap_case("times are still found after many lines without any");
-	for (int in_field = 0; in_field < 2; in_field++) {
-		const char *line = in_field ? "INFO 2021-03-09 14:05:07" :
-					      "2021-03-09 14:05:07";
+static void
+test_late_times(void)
+{
+	static const char *const lines[] = {"2021-03-09 14:05:07",
+	    "[1615295107] x", ACCESS("13:05:07"), "INFO 2021-03-09 14:05:07",
+	    "INFO Mar  9 14:05:07 x", "INFO 9.3.2021 14:05:07 port 1:5000",
+	    "INFO 20210309T130507Z", "type=X msg=audit(1615295107.000:7777):",
+	    "INFO 2021/03/09 14:05:07", "INFO 09-Mar-2021 14:05:07",
+	    "# Time: 210309 14:05:07", "a: E0309 14:05:07.000000 1 main.go:7]"};
+	struct bk_time_finder f;
+	char padded[300];
 
-		f = (struct bk_time_finder){.is_implied = true};
-		for (int i = 0; i < 3 * BK_TIME_SAMPLE; i++)
+	tap_case("the first lines with times count after many without any");
+	for (size_t i = 0; i < LENGTH(lines); i++) {
+		f = (struct bk_time_finder){.is_implied = true,
+		    .context.now_ms = MARCH_9 + HOUR};
+		for (int n = 0; n < 3 * BK_TIME_SAMPLE; n++)
 			(void)find(&f, "17/06/09 20:10:40 x", 19);
-		ok(f.is_barren, "the search is brief");
-		for (int i = 0; i < in_field * BK_TIME_SAMPLE / 2; i++)
-			(void)find(&f, line, strlen(line));
-		expect(&f, line, MARCH_9);
+		(void)find(&f, lines[i], strlen(lines[i]));
+		expect(&f, lines[i], MARCH_9);
+	}
+
+	tap_case("a time may begin at any of the first 255 bytes");
+	for (size_t i = 0; i < 2; i++) {
+		int found = 0;
+
+		for (int at = 2; at < 260; at++) {
+			int len = sprintf(padded, "%-*s%s", at, "->",
+			    i == 0 ? "Mar 09, 2021 2:05:07 PM" :
+				     "20210309T130507Z");
+
+			f = (struct bk_time_finder){0};
+			found += find(&f, padded, (size_t)len) == MARCH_9;
+		}
+		is_int(found, 253, "format %zu", i);
 	}
 }
 
@@ -539,6 +563,7 @@ main(void)
 	test_error_level();
 	test_leading_times();
 	test_doubtful_beginnings();
+	test_late_times();
 	test_dotted_dates();
 	test_tz_database();
 	return (tap_done());
