@@ -87,13 +87,18 @@ offset_at(const char *zone, int64_t seconds)
 			       (int)local_time(seconds).tm_gmtoff);
 }
 
-/* Return whether the local zone uses an abbreviation in any season around a time. */
+/* Get the offset of an abbreviation that the local zone uses in any season around a time. */
 static bool
-is_local_abbreviation(const char *zone, int64_t local)
+find_local_abbreviation(const char *zone, int64_t local, int *offset)
 {
-	for (int i = -2; i <= 2; i++)
-		if (strcmp(local_time(local + i * SEASON).tm_zone, zone) == 0)
+	for (int i = -2; i <= 2; i++) {
+		struct tm tm = local_time(local + i * SEASON);
+
+		if (strcmp(tm.tm_zone, zone) == 0) {
+			*offset = (int)tm.tm_gmtoff;
 			return (true);
+		}
+	}
 	return (false);
 }
 
@@ -102,7 +107,7 @@ static void
 look_up_offsets(const struct bk_written_time *t, int64_t local,
     struct bk_time_context *c)
 {
-	bool is_before, is_after, is_own;
+	bool is_before, is_after, is_own, is_other_season;
 	int offset;
 
 	memcpy(c->zone, t->zone, sizeof(c->zone));
@@ -116,11 +121,15 @@ look_up_offsets(const struct bk_written_time *t, int64_t local,
 		return;
 	is_before = strcmp(local_time(local - DAY).tm_zone, t->zone) == 0;
 	is_after = strcmp(local_time(local + DAY).tm_zone, t->zone) == 0;
+	/* A number such as -03 may begin the message, so it counts only in its own season. */
+	is_other_season = !is_before && !is_after &&
+	    bk_time_is_letter(*t->zone) &&
+	    find_local_abbreviation(t->zone, local, &offset);
 	/* The local zone's own abbreviations win over the common ones. */
-	is_own =
-	    (is_before || is_after || is_local_abbreviation(t->zone, local)) &&
+	is_own = (is_before || is_after || is_other_season) &&
 	    bk_local_zone_is_known();
-	if (!is_own && bk_zone_abbreviation_offset(t->zone, &offset)) {
+	if (is_own ? is_other_season :
+		     bk_zone_abbreviation_offset(t->zone, &offset)) {
 		c->offsets[0] = c->offsets[1] = offset;
 		c->is_local = false;
 		c->is_foreign = true;

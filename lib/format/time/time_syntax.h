@@ -73,7 +73,7 @@ struct bk_time_context {
 	/* True if the times are not stored, so zones do not matter. */
 	bool is_quiet;
 	bool is_local; /* True if the offsets are those of the local zone. */
-	/* True if the offsets come from bk_zone_abbreviation_offset(). */
+	/* True if the offsets are those of a common abbreviation, or of another season. */
 	bool is_foreign;
 	struct bk_suffix_usage pm_usage, offset_usage;
 	/* The times that named their zone, less those that did not. */

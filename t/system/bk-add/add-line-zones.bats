@@ -46,6 +46,20 @@ setup() {
 	done
 }
 
+@test "a local abbreviation of the other season has that season's offset" {
+	printf '2020-%s x\n' '01-01 08:00:00 CST' '01-02 09:00:00 CDT' \
+	    '07-01 08:00:00 CST' '07-02 09:00:00 CDT' >in
+	TZ=America/Chicago prints_nothing bk-ship log in
+	[ "$(bk-read -o '%T{%H} ' log)" = '14 14 14 14 ' ]
+}
+
+@test "a message that begins like the other season's zone keeps its time, with a warning" {
+	TZ=America/Chicago stores_at 08:00:00 '' '07:00:00 x' '08:00:00 CDT plugin loaded'
+	[[ $output = *'is ambiguous, and is read as part of the message'* ]]
+	TZ=America/Santiago stores_at 11:00:00 '' '11:00:00 -04 degrees'
+	[[ $output = *"'-04' is not the local time zone"* ]]
+}
+
 @test "an abbreviation among times without a zone causes a warning, in any order" {
 	local file
 	printf '2020-01-01 10:00:00 %s\n' 'PST import started' reading >first
