@@ -530,19 +530,31 @@ take_token(struct scanner *s, const char *text)
 	return (is_taken);
 }
 
-/* Take {"epochSecond":1615295107,"nanoOfSecond":5000000}. */
+static bool
+take_nanoseconds(struct scanner *s, int *nanos)
+{
+	int digit;
+
+	if (!take_token(s, "\"nanoOfSecond\"") || !take_token(s, ":"))
+		return (false);
+	for (int i = 0; i < 9 && take_number(s, 1, &digit); i++)
+		*nanos = 10 * *nanos + digit;
+	return (true);
+}
+
+/* Take {"epochSecond":1615295107,"nanoOfSecond":5000000}, with the keys in either order. */
 static bool
 take_instant(struct scanner *s, struct bk_written_time *t)
 {
-	int nanos = 0, digit;
+	int nanos = 0;
 
-	if (!take(s, '{') || !take_token(s, "\"epochSecond\"") ||
-	    !take_token(s, ":") || !take_unix(s, t))
+	if (!take(s, '{') ||
+	    (take_nanoseconds(s, &nanos) && !take_token(s, ",")) ||
+	    !take_token(s, "\"epochSecond\"") || !take_token(s, ":") ||
+	    !take_unix(s, t))
 		return (false);
-	if (take_token(s, ",") && take_token(s, "\"nanoOfSecond\"") &&
-	    take_token(s, ":"))
-		for (int i = 0; i < 9 && take_number(s, 1, &digit); i++)
-			nanos = 10 * nanos + digit;
+	if (nanos == 0 && take_token(s, ","))
+		(void)take_nanoseconds(s, &nanos);
 	t->ms = nanos / 1000000;
 	return (true);
 }

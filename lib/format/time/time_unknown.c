@@ -102,6 +102,14 @@ examine(struct bk_bytes line)
 	return (alone.place.syntax == BK_SYNTAX_NONE ? found : NO_TIME);
 }
 
+/* Log4j2 indents its JSON by default, and no time is read from an indented line. */
+static bool
+has_log4j_key(struct bk_bytes line)
+{
+	return (memmem(line.data, line.len, "\"epochSecond\"", 13) != NULL ||
+	    memmem(line.data, line.len, "\"timeMillis\"", 12) != NULL);
+}
+
 /* Move the first line of *rest to *line. Return false if there is none. */
 static bool
 take_line(struct bk_bytes *rest, struct bk_bytes delim, struct bk_bytes *line)
@@ -132,6 +140,8 @@ bk_time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim)
 	for (rest = text; take_line(&rest, delim, &line);) {
 		if (bk_time_finder_read(&f, line, &ms))
 			known++;
+		else if (has_log4j_key(line))
+			lines[TIMESTAMP]++;
 		else if (!bk_time_is_continuation(line))
 			lines[examine(line)]++;
 	}

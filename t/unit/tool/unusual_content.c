@@ -7,6 +7,9 @@
 #define BYTES(text) \
 	((struct bk_bytes){(const uint8_t *)(text), sizeof(text) - 1})
 
+#define INDENTED_INSTANT \
+	"{\n  \"instant\" : {\n    \"epochSecond\" : 1615295107\n  }\n}"
+
 /* Examine `head` and `n` copies of `line`. */
 static bool
 is_unknown(const char *head, const char *line, int n)
@@ -55,6 +58,15 @@ test_times(void)
 	ok(!is_unknown("created: " ISO "\n", "a: b", 1),
 	    "a known date in YAML");
 	ok(!is_unknown(ISO " rows:\n", unknown[0], 5), "a quoted table");
+
+	tap_case(
+	    "Log4j2's indented JSON is noticed, unless a message quotes it");
+	ok(is_unknown("", INDENTED_INSTANT, 3), "an instant");
+	ok(is_unknown("", "{\n  \"timeMillis\" : 1615295107000\n}", 3),
+	    "milliseconds");
+	ok(!is_unknown(ISO " received:\n", INDENTED_INSTANT, 3), "a message");
+	ok(!is_unknown("", "{\"instant\":{\"epochSecond\":1615295107}}", 3),
+	    "compact lines");
 }
 
 static void
