@@ -90,7 +90,8 @@ examine_at(struct bk_bytes line, size_t at)
 static enum evidence
 examine(struct bk_bytes line)
 {
-	struct bk_time_finder alone = {.context.is_quiet = true};
+	struct bk_time_finder alone = {.is_implied = true,
+	    .context.is_quiet = true};
 	enum evidence found = NO_TIME;
 
 	for (size_t at = 0; at < line.len && found == NO_TIME; at++)

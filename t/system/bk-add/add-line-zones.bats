@@ -93,6 +93,27 @@ setup() {
 	prints_nothing bk-ship quoted quoted
 }
 
+@test "a dotted date without seconds in a later field needs --line-time" {
+	printf 'invoice of 0%d.05.2020 10:00 sent\n' 1 2 3 >in
+	touch -d '2021-01-01 12:00' in
+	run -0 bk-ship implied in
+	[[ $output = *'the format of the times in the lines is unknown'* ]]
+	[ "$(bk-read -o '%T{%Y} ' implied)" = '2021 2021 2021 ' ]
+	prints_nothing bk-ship --line-time explicit in
+	[ "$(bk-read -o '%T{%Y} ' explicit)" = '2020 2020 2020 ' ]
+}
+
+@test "bk-ship reads a dotted date with seconds, at the start of a line, or after an id" {
+	local format n=0
+	for format in 'INFO %s:00 x' '%s x' '[%s] x' '1234567890 %s x'; do
+		n=$((n + 1))
+		# shellcheck disable=SC2059 # The format is the test's input.
+		printf "$format\n" 0{1,2}'.05.2020 10:00' >"in$n"
+		prints_nothing bk-ship "log$n" "in$n"
+		[ "$(bk-read -o '%T{%F} ' "log$n")" = '2020-05-01 2020-05-02 ' ]
+	done
+}
+
 @test "bk-ship refuses no valid TZ, and no invalid one that its lines do not need" {
 	local zone
 	echo '2020-01-01 10:00:00 x' >local.log
