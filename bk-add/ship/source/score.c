@@ -319,10 +319,14 @@ evidently_holds(const struct scan *scan, const struct generation *g,
 	/* A power cut may have shortened the generation's own file. Only a copy of the live
 	 * file could have overwritten it, and there is no live file. */
 	bool is_own_file = g->lost && is_sure_inode(g, c) && scan->live == NULL;
+	/* A late write can give an older file the time of the next one. */
+	bool has_only_time = c->file->info.mtime == g->p.mtime &&
+	    content_is_compressed(c->file) &&
+	    content_size(c->file) < progress_known_length(&g->p);
 
 	if (is_own_file)
 		return (true);
-	return (scan_score(scan, g, c) > SCORE_MATCH &&
+	return (!has_only_time && scan_score(scan, g, c) > SCORE_MATCH &&
 	    !mark_is_repeated(&g->p.head, c->file,
 		progress_known_length(&g->p)));
 }

@@ -209,7 +209,7 @@ store(struct shipper *sh)
 	(void)bk_pending_pop(sh->pending, 1);
 }
 
-static void
+static bool
 append_line(void *arg, struct bk_bytes line)
 {
 	struct sample *s = arg;
@@ -217,6 +217,7 @@ append_line(void *arg, struct bk_bytes line)
 	if (s->len > 0)
 		sample_append(s, bk_text_bytes("\n"));
 	sample_append(s, line);
+	return (true);
 }
 
 /* Move the reader to the stored position. follow_exit() shows a failure. */

@@ -197,6 +197,21 @@ ships() {
 	bk-read log | cmp - <(zcat "$file.1.gz"; cat "$file")
 }
 
+@test "a file that is written late, at the same time as the next, is stored once" {
+	printf 'header\nfirst\n' >"$file"
+	bk-ship log "$file"
+	rotate_to app.log.1 header
+	bk-ship log "$file"
+	echo late >>"$file.1"
+	seq 1000 >>"$file"
+	touch -r "$file" "$file.1"
+	mv "$file".{1,2}
+	gzip "$file.2"
+	rotate_to app.log.1 header
+	ships log "$file"
+	bk-read log | sort | cmp - <(zcat -f logs/* | sort)
+}
+
 # shift_archives: raises the number of each rotated file.
 shift_archives() {
 	local i suffix
