@@ -28,9 +28,10 @@ struct source *follow_source(struct follow *f);
 
 /* Return how a position of another path or host refers to the file. */
 enum alias follow_alias(struct follow *f, const struct position *p);
-/* Return whether the file is a rotated copy of only the start of a generation of `p`, and the
- * log has all its lines. A follow_seek() with `single` then reads nothing. This blocks. */
-bool follow_is_partial_copy(struct follow *f, const struct position *p,
+/* If the file is a copy of the start of a generation of `p`, and the log has all its lines,
+ * return true. A follow_seek() with `single` then reads nothing. This function blocks, and
+ * reports errors in *status. */
+bool follow_skip_partial_copy(struct follow *f, const struct position *p,
     enum bk_status *status);
 /* See source_may_continue(). */
 bool follow_may_continue(const struct follow *f, const struct position *p);

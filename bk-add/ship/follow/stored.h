@@ -24,8 +24,8 @@ struct stored_log {
 enum bk_status stored_each_ledger(const struct stored_log *log,
     bool (*each)(void *arg, int64_t ledger_id, const struct progress *start),
     void *arg);
-/* Call each() for the lines of a ledger, in order, until it returns false. A record has
- * several. */
+/* Call each() for the lines of a ledger, in order, until it returns false. An entry of
+ * several lines causes one call for each line. */
 enum bk_status stored_each_line(const struct stored_log *log, int64_t ledger_id,
     bool (*each)(void *arg, struct bk_bytes line), void *arg);
 

@@ -39,9 +39,7 @@ bool
 match_has_whole_content(const struct source *s, const struct progress *p,
     struct content *c)
 {
-	return (generation_matches(s, p, c) &&
-	    mark_matches(&p->seen, c, source_key(s, p)) &&
-	    p->seen.end > p->head.end);
+	return (generation_matches_seen(s, p, c) && p->seen.end > p->head.end);
 }
 
 static bool

@@ -114,8 +114,7 @@ holds_version(const struct source *s, const struct progress *p,
 	    file_info_is(&c->info, p->inode, p->birth) && p->seen.len > 0;
 
 	return ((has_time(&c->info, p->mtime) || has_grown) &&
-	    generation_matches(s, p, c) &&
-	    mark_matches(&p->seen, c, source_key(s, p)));
+	    generation_matches_seen(s, p, c));
 }
 
 void

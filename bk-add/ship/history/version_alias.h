@@ -6,11 +6,11 @@
 
 /* Like source_alias(), but allow for positions of runs that were given a rotated file. */
 enum alias version_alias(struct source *s, const struct position *p);
-/* If `p` is such a position, and is newer than the horizon of `own`, which may be NULL,
- * remember its generations. Return false if out of memory. */
+/* If a run on one rotated file has stored `p`, add its generations to s->versions, except those
+ * older than the horizon of `own`, which may be NULL. Return false if out of memory. */
 bool version_remember(struct source *s, const struct position *own,
     const struct position *p);
-/* If `g` is unread, and is one of those generations, skip its stored part. */
+/* If `g` is unread, and matches an element of s->versions, skip its stored part. */
 void version_skip_stored(struct source *s, struct generation *g);
 
 #endif

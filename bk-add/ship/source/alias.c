@@ -211,8 +211,7 @@ source_repeats(const struct source *s, const struct position *p)
 		    g->offset >= SAMPLE_MAX && g->last.len + g->seen.len > 0;
 
 		if (c != NULL && exceeds_header && content_is_compressed(c) &&
-		    generation_matches(s, g, c) &&
-		    mark_matches(&g->seen, c, source_key(s, g)))
+		    generation_matches_seen(s, g, c))
 			return (true);
 	}
 	return (false);

@@ -181,8 +181,7 @@ must_await_reader(const struct source *s, const struct generation *g,
 	if (is_named_as_original)
 		return (true);
 	return (g->p.offset >= SAMPLE_MAX &&
-	    generation_matches(s, &g->p, c->file) &&
-	    mark_matches(&g->p.seen, c->file, source_key(s, &g->p)));
+	    generation_matches_seen(s, &g->p, c->file));
 }
 
 /* Return whether `g` is live, and has been written since it was seen empty. It may then

@@ -27,7 +27,7 @@ struct generation {
 	/* True if the content has moved to another file, to which the
 	 * application does not write. */
 	bool copied;
-	/* The file that held it according to the loaded position. */
+	/* These identify the generation's file in the loaded position. */
 	uint64_t loaded_inode;
 	int64_t loaded_birth;
 	/* True while it is undecided what became of the content. `suspects`
@@ -253,6 +253,9 @@ bool source_may_have_forgotten(const struct source *s);
 struct generation *generation_insert(struct source *s, size_t at);
 /* Return whether `c` has the stored content of `p`. */
 bool generation_matches(const struct source *s, const struct progress *p,
+    struct content *c);
+/* Return whether `c` also has the last bytes that were seen of `p`. */
+bool generation_matches_seen(const struct source *s, const struct progress *p,
     struct content *c);
 /* Make `g` continue in `c`, which it then owns. */
 void generation_attach(struct source *s, struct generation *g,

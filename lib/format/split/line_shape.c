@@ -33,12 +33,6 @@ static const struct {
     {"Fatal error: ", BK_LINE_HEAD}};
 
 static bool
-contains(struct bk_bytes line, const char *text)
-{
-	return (memmem(line.data, line.len, text, strlen(text)) != NULL);
-}
-
-static bool
 ends_with(struct bk_bytes line, const char *text)
 {
 	size_t len = strlen(text);
@@ -63,15 +57,16 @@ is_php_frame(struct bk_bytes line)
 {
 	return (line.len > 2 && *line.data == '#' &&
 	    bk_time_is_digit(line.data[1]) &&
-	    (contains(line, "): ") || contains(line, " [internal function]") ||
-		contains(line, " {main}")));
+	    (bk_contains(line, "): ") ||
+		bk_contains(line, " [internal function]") ||
+		bk_contains(line, " {main}")));
 }
 
 /* An example is "/srv/cart.rb:12:in 'total'". */
 static bool
 is_ruby_frame(struct bk_bytes line)
 {
-	return (line.data[line.len - 1] == '\'' && contains(line, ":in "));
+	return (line.data[line.len - 1] == '\'' && bk_contains(line, ":in "));
 }
 
 /* An example is "/srv/cart.go:12 (0x617a44)". No indented line follows if the source file is
@@ -79,8 +74,8 @@ is_ruby_frame(struct bk_bytes line)
 static bool
 is_gin_frame(struct bk_bytes line)
 {
-	return (ends_with(line, ")") && contains(line, " (0x") &&
-	    (contains(line, ".go:") || contains(line, ".s:")) &&
+	return (ends_with(line, ")") && bk_contains(line, " (0x") &&
+	    (bk_contains(line, ".go:") || bk_contains(line, ".s:")) &&
 	    memchr(line.data, ' ', line.len) ==
 		memrchr(line.data, ' ', line.len));
 }
@@ -150,7 +145,7 @@ is_source_location(struct bk_bytes line)
 	size_t end = line.len;
 
 	if (line.data[end - 1] == ')')
-		return (contains(line, ":in ") && contains(line, "': "));
+		return (bk_contains(line, ":in ") && bk_contains(line, "': "));
 	while (end > 1 && bk_time_is_digit(line.data[end - 1]))
 		end--;
 	return (end < line.len && line.data[end - 1] == ':' &&
@@ -189,11 +184,11 @@ shape_by_name(struct bk_bytes line)
 		return (BK_LINE_END);
 	if (dot != NULL && (is_class || at == end) &&
 	    (ends_with(name, "Exception") || ends_with(name, "Error") ||
-		contains(name, "Exception$")))
+		bk_contains(name, "Exception$")))
 		return (BK_LINE_EXCEPTION);
-	if (is_class || contains(name, "Error") ||
-	    contains(name, "Exception") || ends_with(name, "RemoteTraceback") ||
-	    is_process_title(line))
+	if (is_class || bk_contains(name, "Error") ||
+	    bk_contains(name, "Exception") ||
+	    ends_with(name, "RemoteTraceback") || is_process_title(line))
 		return (BK_LINE_HEAD);
 	if (is_request(line))
 		return (BK_LINE_EVENT);
@@ -231,7 +226,7 @@ bk_line_shape(struct bk_bytes line)
 	    (bk_begins_with(line, "goroutine ") &&
 		line.data[line.len - 1] == ':'))
 		return (BK_LINE_FRAME);
-	if (bk_begins_with(line, "thread ") && contains(line, " panicked"))
+	if (bk_begins_with(line, "thread ") && bk_contains(line, " panicked"))
 		return (BK_LINE_PANIC);
 	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++)
 		if (*line.data == (uint8_t)*prefixes[i].text &&
@@ -280,11 +275,14 @@ enum bk_line_header
 bk_line_header(struct bk_bytes line)
 {
 	/* An example is "Mar 09, 2026 2:05:07 PM shop.Cart total". */
-	if (line.len > 6 && line.data[6] == ',' && line.data[3] == ' ' &&
-	    (contains(line, " AM ") || contains(line, " PM ")))
+	bool has_java_date =
+	    line.len > 6 && line.data[6] == ',' && line.data[3] == ' ';
+
+	if (has_java_date &&
+	    (bk_contains(line, "AM ") || bk_contains(line, "PM ")))
 		return (BK_HEADER_JAVA);
 	if (ends_with(line, " panic recovered:") &&
-	    contains(line, "[Recovery] "))
+	    bk_contains(line, "[Recovery] "))
 		return (BK_HEADER_GIN);
 	return (BK_HEADER_NONE);
 }

@@ -117,7 +117,8 @@ find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
 		    (shape == BK_LINE_OBJECT && has_json_lines(c)))
 			break;
 		has_head |= is_head(shape);
-		allows_head &= has_head;
+		if (!has_head)
+			allows_head = false;
 		if (is_routine(&c->log->traces, shape, word)) {
 			allows_head = false;
 			if (!has_head)
@@ -171,6 +172,7 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 	bool is_usual = is_routine(t, shape, word);
 	/* After Python's frames, only a chained exception shows that a routine line is quoted. */
 	bool needs_chain = is_usual && !has_head && p->tail > 0;
+	bool may_quote = has_head || needs_chain;
 	bool is_java_message =
 	    p->header == BK_HEADER_JAVA && bk_line_names_level(line);
 	bool follows_start =
@@ -183,18 +185,17 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 
 	if (p->leading > 0)
 		return (extend_trace(p, shape));
-	has_head |= needs_chain;
 	if (is_head(shape) || is_java_message ||
-	    (p->stray == 0 && (has_head || !is_usual))) {
+	    (p->stray == 0 && (may_quote || !is_usual))) {
 		o = find_frame(c, at + line.len + c->spec.delim_len, word,
-		    has_head, is_java_message || (has_head && !is_usual));
+		    may_quote, is_java_message || (has_head && !is_usual));
 		if (o.end == PAUSE && at > 0 && !c->eof &&
 		    !c->log->record.is_flushed)
 			return (BK_LINE_WAITS);
 		if (needs_chain && !o.is_chained)
 			o.end = NO_FRAME;
 		p->leading = o.end == FRAME ? o.lines : 0;
-		p->stray = o.end == NO_FRAME && !has_head ? o.lines : 0;
+		p->stray = o.end == NO_FRAME && !may_quote ? o.lines : 0;
 	}
 	if (o.series >= SERIES_MIN && p->tail < TAIL_MAX)
 		p->tail = 0;

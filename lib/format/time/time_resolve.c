@@ -107,7 +107,7 @@ static void
 look_up_offsets(const struct bk_written_time *t, int64_t local,
     struct bk_time_context *c)
 {
-	bool is_before, is_after, is_own, is_other_season;
+	bool is_before, is_after, is_own, is_other_season, is_common;
 	int offset;
 
 	memcpy(c->zone, t->zone, sizeof(c->zone));
@@ -128,8 +128,8 @@ look_up_offsets(const struct bk_written_time *t, int64_t local,
 	/* The local zone's own abbreviations win over the common ones. */
 	is_own = (is_before || is_after || is_other_season) &&
 	    bk_local_zone_is_known();
-	if (is_own ? is_other_season :
-		     bk_zone_abbreviation_offset(t->zone, &offset)) {
+	is_common = !is_own && bk_zone_abbreviation_offset(t->zone, &offset);
+	if (is_common || (is_own && is_other_season)) {
 		c->offsets[0] = c->offsets[1] = offset;
 		c->is_local = false;
 		c->is_foreign = true;

@@ -1,6 +1,7 @@
 /* time_unknown.c - searches lines for times of day that the time finder does not read. */
 #include "format/time/time_unknown.h"
 
+#include "base/text/prefix.h"
 #include "format/time/time_finder.h"
 
 #include <ctype.h>
@@ -107,8 +108,8 @@ examine(struct bk_bytes line)
 static bool
 has_log4j_key(struct bk_bytes line)
 {
-	return (memmem(line.data, line.len, "\"epochSecond\"", 13) != NULL ||
-	    memmem(line.data, line.len, "\"timeMillis\"", 12) != NULL);
+	return (bk_contains(line, "\"epochSecond\"") ||
+	    bk_contains(line, "\"timeMillis\""));
 }
 
 /* Move the first line of *rest to *line. Return false if there is none. */

@@ -14,7 +14,7 @@ all_have() { bk-read --match "$1*" 2>/dev/null | sort -n | cmp -s - <(seq "$2");
 # ships ARGUMENT...: bk-ship succeeds without a warning.
 ships() {
 	run -0 bk-ship "$@"
-	[[ $output != *warning* ]]
+	[ -z "$output" ]
 }
 
 @test "a lone archive with other lines, or of another file, is stored whole" {
@@ -100,6 +100,7 @@ ships() {
 	all_have x. 301
 }
 
+# bats test_tags=quick
 @test "a run on a copy leaves the position with the file, which still grows" {
 	local name n=0
 	for name in app.log.gz app.log.1.gz app.log.1; do
@@ -131,6 +132,7 @@ ships() {
 	all_have log 701
 }
 
+# bats test_tags=quick
 @test "a stored archive does not hide a later one with the same name and header" {
 	echo first >"$file"
 	bk-ship log "$file"
@@ -162,6 +164,7 @@ ships() {
 	has 5100
 }
 
+# bats test_tags=quick
 @test "a short archive is stored if it has only the start in common with a shipped file" {
 	local name
 	{ echo header; seq 5000; } >"$file"
@@ -223,7 +226,7 @@ shift_archives() {
 }
 
 @test "runs on a file and on its archives in a random order store each line once" {
-	local seed step first n archives
+	local seed step first n archives archive
 	for seed in 1 2 3 5 10 21; do
 		echo "seed $seed"
 		RANDOM=$seed n=500
@@ -240,7 +243,12 @@ shift_archives() {
 			1) [ ! -e "$file.1" ] || gzip "$file.1" ;;
 			2 | 3) shift_archives && rotate_to app.log.1 $((++n)) ;;
 			# A run warns if it cannot find the file that last had the archive's name.
-			*) run bk-ship "log$seed." "${archives[RANDOM % ${#archives[@]}]}" ;;
+			*)
+				archive=${archives[RANDOM % ${#archives[@]}]}
+				[ -e "$archive" ] || continue
+				run bk-ship "log$seed." "$archive"
+				[[ $status = 0 || $status$output = 1*"cannot resume at byte"* ]]
+				;;
 			esac
 		done
 		ships "log$seed." "$file"
