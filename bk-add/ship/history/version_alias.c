@@ -120,8 +120,7 @@ holds_version(const struct source *s, const struct progress *p,
 void
 version_skip_stored(struct source *s, struct generation *g)
 {
-	if (g->file == NULL || g->busy || g->p.head.len == 0 ||
-	    g->p.offset > progress_start(&g->p))
+	if (g->file == NULL || g->busy || g->p.head.len == 0)
 		return;
 	for (size_t i = 0; i < s->nversions; i++) {
 		const struct progress *p = &s->versions[i];

@@ -10,7 +10,7 @@ enum alias version_alias(struct source *s, const struct position *p);
  * older than the horizon of `own`, which may be NULL. Return false if out of memory. */
 bool version_remember(struct source *s, const struct position *own,
     const struct position *p);
-/* If `g` is unread, and matches an element of s->versions, skip its stored part. */
+/* If `g` matches an element of s->versions, skip the lines that its run has stored. */
 void version_skip_stored(struct source *s, struct generation *g);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 /* Return whether the file is a rotated version of another one in its directory,
  * whose name has the hash `owner` unless that is 0. */
@@ -59,6 +60,14 @@ is_archive(const struct source *s, uint64_t owner, const struct progress *g,
 		g->offset >= SAMPLE_MAX ? RELATION_POSSIBLE : RELATION_LIKELY));
 }
 
+/* Return whether later generations may begin with the stored part of `g`, which `c` has. */
+static bool
+may_be_header(const struct progress *g, struct content *c)
+{
+	return (
+	    generation_is_uniform(g, c) && !mark_starts_series(&g->head, c));
+}
+
 /* Return whether the matching file `c` is `g` after a rotation. `same` is true if it has the
  * inode of `g`. */
 static bool
@@ -71,7 +80,7 @@ is_rotated(const struct source *s, uint64_t owner, const struct progress *g,
 		    is_named_after(s, owner, RELATION_LIKELY));
 	return ((has_owner(s, owner, RELATION_LIKELY) ||
 		    is_archive(s, owner, g, c)) &&
-	    !generation_is_uniform(g, c));
+	    !may_be_header(g, c));
 }
 
 static enum alias
@@ -189,16 +198,24 @@ live_with_first_line(const struct source *s, const struct progress *g)
 	return (has_first_line ? live->file : NULL);
 }
 
+/* Return whether the source's path is named like a rotated version of the file of `p`. */
+static bool
+is_named_as_version(const struct source *s, const struct position *p)
+{
+	return (p->horizon.name != s->horizon.name &&
+	    is_named_after(s, p->horizon.name, RELATION_LIKELY));
+}
+
 bool
 source_may_be_partial_copy(const struct source *s, const struct position *p,
     const struct progress *g)
 {
 	struct content *c = live_with_first_line(s, g);
+	int64_t earliest = MIN(g->birth, g->mtime) - COPY_SLACK;
 
-	return (c != NULL && p->horizon.name != s->horizon.name &&
-	    !file_info_is(&c->info, g->inode, g->birth) &&
-	    is_named_after(s, p->horizon.name, RELATION_LIKELY) &&
-	    content_size(c) < g->offset);
+	if (c == NULL || !content_is_compressed(c) || c->info.mtime < earliest)
+		return (false);
+	return (is_named_as_version(s, p) && content_size(c) < g->offset);
 }
 
 bool
@@ -207,14 +224,40 @@ source_repeats(const struct source *s, const struct position *p)
 	for (size_t i = 0; i < p->n; i++) {
 		const struct progress *g = &p->generations[i];
 		struct content *c = live_with_first_line(s, g);
-		bool exceeds_header =
+		bool is_long =
 		    g->offset >= SAMPLE_MAX && g->last.len + g->seen.len > 0;
+		bool may_be_copy;
 
-		if (c != NULL && exceeds_header && content_is_compressed(c) &&
-		    generation_matches_seen(s, g, c))
+		if (c == NULL || !progress_has_stored(g))
+			continue;
+		may_be_copy = (is_long && content_is_compressed(c)) ||
+		    (!g->rotated && is_named_as_version(s, p));
+		if (may_be_copy && generation_matches_seen(s, g, c))
 			return (true);
 	}
 	return (false);
+}
+
+bool
+source_was_truncated(const struct source *s, const struct progress *g)
+{
+	const struct directory *d =
+	    s->watcher.ndirectories > 0 ? s->watcher.directories[0] : NULL;
+	char path[PATH_MAX + NAME_MAX + 1];
+	bool is_truncated = false;
+
+	for (size_t i = 0; d != NULL && i < d->n; i++) {
+		const struct directory_entry *e = &d->entries[i];
+		struct content *c;
+
+		if (!file_info_is(&e->info, g->inode, g->birth))
+			continue;
+		(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
+		c = content_new(path, &e->info);
+		is_truncated = c != NULL && !generation_matches(s, g, c);
+		content_free(c);
+	}
+	return (is_truncated);
 }
 
 static void

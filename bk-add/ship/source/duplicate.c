@@ -154,14 +154,12 @@ static bool
 is_longer_version(const struct generation *g, const struct candidate *c)
 {
 	bool is_replaceable = !g->live && !g->busy;
-	int64_t size;
 
-	if (!is_replaceable || !mark_is_prefix(g->file, g->p.head.end, c->file))
+	if (!is_replaceable || g->file->info.size < SAMPLE_MAX)
 		return (false);
-	size = content_size(g->file);
-	return (size >= SAMPLE_MAX &&
-	    !mark_is_repeated(&g->p.head, c->file, size) &&
-	    mark_is_prefix(g->file, size, c->file));
+	return (mark_is_prefix(g->file, g->p.head.end, c->file) &&
+	    !mark_is_repeated(&g->p.head, c->file, content_size(g->file)) &&
+	    mark_is_prefix(g->file, content_size(g->file), c->file));
 }
 
 /* Return whether `c` starts with the stored part of a rotated file that is being read, or

@@ -27,9 +27,10 @@ struct generation {
 	/* True if the content has moved to another file, to which the
 	 * application does not write. */
 	bool copied;
-	/* These identify the generation's file in the loaded position. */
-	uint64_t loaded_inode;
-	int64_t loaded_birth;
+	/* In a run on a rotated file, these identify the file that was live and may still
+	 * hold the generation. Otherwise they are 0. */
+	uint64_t original_inode;
+	int64_t original_birth;
 	/* True while it is undecided what became of the content. `suspects`
 	 * counts the files that were compared with the log in vain. */
 	bool lost;
@@ -289,13 +290,15 @@ enum alias {
 };
 
 enum alias source_alias(struct source *s, const struct position *p);
-/* Return whether the file at the path is named like a rotated version of the file of `p`, and
+/* Return whether the file at the path is named like an archive of the file of `p`, and
  * begins like its generation `g`, but ends within the stored part. */
 bool source_may_be_partial_copy(const struct source *s,
     const struct position *p, const struct progress *g);
-/* Return whether the file at the path is compressed, and has all the stored lines of a
- * generation of `p`, which are too many for a header. */
+/* Return whether the file at the path begins with the stored lines of a generation of `p`,
+ * and their number or the file's name suggests that it is a copy. */
 bool source_repeats(const struct source *s, const struct position *p);
+/* Return whether the file of `g` is beside the source, and has lost the stored lines. */
+bool source_was_truncated(const struct source *s, const struct progress *g);
 /* Return whether `p` is the position of a file with the same name, and the source has been
  * rotated since.
  * If `p` is NULL, return whether the file has any rotated version. */

@@ -120,8 +120,11 @@ load(struct source *s, const struct position *p)
 		if ((g = generation_insert(s, i)) == NULL)
 			break;
 		g->p = p->generations[i];
-		g->loaded_inode = g->p.inode;
-		g->loaded_birth = g->p.birth;
+		if (s->single && !g->p.rotated &&
+		    !source_was_truncated(s, &g->p)) {
+			g->original_inode = g->p.inode;
+			g->original_birth = g->p.birth;
+		}
 		g->started = g->lost = true;
 		g->fresh = false;
 		g->was_empty = progress_is_empty(&g->p);
@@ -228,13 +231,13 @@ prune(struct source *s, const struct generation *current)
 /* Return the progress to record for `g`. A run on a copy leaves the generation with its
  * original, which may still grow. */
 static struct progress
-recorded_progress(const struct source *s, const struct generation *g)
+recorded_progress(const struct generation *g)
 {
 	struct progress p = g->p;
 
-	if (s->single && !p.rotated && g->loaded_inode != 0) {
-		p.inode = g->loaded_inode;
-		p.birth = g->loaded_birth;
+	if (g->original_inode != 0) {
+		p.inode = g->original_inode;
+		p.birth = g->original_birth;
 	}
 	return (p);
 }
@@ -264,7 +267,7 @@ source_position(struct source *s, struct generation *current,
 		if (excess > 0 && is_dispensable(g, current, pinned))
 			excess--;
 		else if (g->started)
-			p->generations[p->n++] = recorded_progress(s, g);
+			p->generations[p->n++] = recorded_progress(g);
 	}
 	if (p->n == 0)
 		p->generations[p->n++] = (struct progress){.rotated = true,

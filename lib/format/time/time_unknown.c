@@ -142,10 +142,10 @@ bk_time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim)
 	for (rest = text; take_line(&rest, delim, &line);) {
 		if (bk_time_finder_read(&f, line, &ms))
 			known++;
-		else if (has_log4j_key(line))
-			lines[TIMESTAMP]++;
 		else if (!bk_time_is_continuation(line))
 			lines[examine(line)]++;
+		else if (has_log4j_key(line))
+			lines[TIMESTAMP]++;
 	}
 	unknown = lines[TIME_IN_TEXT] + lines[TIMESTAMP];
 	return (unknown > known * QUOTES_MAX &&

@@ -3,4 +3,4 @@
 # test: t/system/bk-add/files/ship-archives.bats
 # case: a run on a copy leaves the position with the file, which still grows
 # expect: all_have
-s/if (s->single && !p.rotated/if (false \&\& s->single \&\& !p.rotated/
+s/if (g->original_inode != 0)/if (false)/

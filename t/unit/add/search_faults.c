@@ -329,11 +329,12 @@ test_outage(const char *object, enum bk_status (*search)(void))
 	    "damage does not stop it");
 }
 
-static void
+static bool
 ignore_line(void *arg, struct bk_bytes line)
 {
 	(void)arg;
 	(void)line;
+	return (true);
 }
 
 static void

@@ -59,11 +59,12 @@ note_ledger(void *digits, int64_t ledger_id, const struct progress *start)
 	return (true);
 }
 
-static void
+static bool
 append_line(void *buf, struct bk_bytes line)
 {
 	if (bk_buf_put(buf, line.data, line.len) == -1)
 		err(1, "line");
+	return (true);
 }
 
 static void

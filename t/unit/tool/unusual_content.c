@@ -67,6 +67,8 @@ test_times(void)
 	ok(!is_unknown(ISO " received:\n", INDENTED_INSTANT, 3), "a message");
 	ok(!is_unknown("", "{\"instant\":{\"epochSecond\":1615295107}}", 3),
 	    "compact lines");
+	ok(!is_unknown("", "{\"stats\":{\"timeMillis\":11}}", 3),
+	    "a duration in another program's JSON");
 }
 
 static void

@@ -188,16 +188,60 @@ ships() {
 	bk-read log | cmp - <(seq 5000; seq 5001)
 }
 
-@test "a partial copy that compresses well does not make its rotated file look new" {
-	seq -f 'request %g was served without any error' 300 >"$file"
+@test "a file that repeats and extends the output of a compressed one is stored" {
+	seq -f 'checked table %g: ok' 300 >"$file"
 	bk-ship log "$file"
-	gzip -k "$file"
+	rotate_to app.log.2 first
+	gzip "$file.2"
+	seq -f 'checked table %g: ok' 310 >"$file"
+	rotate_to app.log.1 last
+	bk-ship log "$file"
+	bk-read log | cmp - <(zcat -f "$file"{.2.gz,.1,})
+}
+
+@test "a run on a copy takes the position if the file has been emptied" {
+	seq 300 >"$file"
+	bk-ship log "$file"
+	seq 301 400 >>"$file"
+	cp "$file" "$file.1"
+	: >"$file"
+	ships log "$file.1"
 	tick
-	echo 'last request' >>"$file"
-	rotate_to app.log.1 'next file'
-	gzip "$file.1"
+	seq 400 >>"$file"
 	ships log "$file"
-	bk-read log | cmp - <(zcat "$file.1.gz"; cat "$file")
+	bk-read log | cmp - <(seq 400; seq 400)
+}
+
+@test "an archive that is older than a shipped file is not a copy of its start" {
+	seq 5000 >"$file"
+	bk-ship log "$file"
+	seq 3000 | gzip >"$file.9.gz"
+	touch -d '9 days ago' "$file.9.gz"
+	ships log "$file.9.gz"
+	bk-read log | cmp - <(seq 5000; seq 3000)
+}
+
+@test "one stored line identifies its archive if it begins a series" {
+	echo 1 >"$file"
+	bk-ship log "$file"
+	seq 2 1000 >>"$file"
+	rotate_to app.log.1 1001
+	gzip "$file.1"
+	ships log "$file.1.gz"
+	ships log "$file"
+	has 1001
+}
+
+@test "one stored line that may be a header is repeated with a warning, and no other" {
+	echo one >"$file"
+	bk-ship log "$file"
+	echo two >>"$file"
+	rotate_to app.log.1 three
+	gzip "$file.1"
+	run -0 bk-ship log "$file.1.gz"
+	[[ $output == *'lines may be repeated in the log'* ]]
+	ships log "$file"
+	bk-read log | cmp - <(printf '%s\n' one one two three)
 }
 
 @test "a file that is written late, at the same time as the next, is stored once" {
