@@ -151,11 +151,16 @@ is_copy_of(const struct source *s, const struct generation *g,
 
 /* Return whether `c` starts with all of the rotated generation `g`, and can replace its file. */
 static bool
-is_longer_version(const struct generation *g, const struct candidate *c)
+is_longer_version(const struct source *s, const struct generation *g,
+    const struct candidate *c)
 {
 	bool is_replaceable = !g->live && !g->busy;
+	/* "gzip -k" gives this name to a copy of a live file, which then keeps growing. */
+	bool is_snapshot = is_replaceable && g->named &&
+	    names_is_compressed(generation_name(g), path_name(s->path));
+	int64_t size = is_snapshot ? content_size(g->file) : g->file->info.size;
 
-	if (!is_replaceable || g->file->info.size < SAMPLE_MAX)
+	if (!is_replaceable || size < SAMPLE_MAX)
 		return (false);
 	return (mark_is_prefix(g->file, g->p.head.end, c->file) &&
 	    !mark_is_repeated(&g->p.head, c->file, content_size(g->file)) &&
@@ -224,7 +229,7 @@ compare(struct scan *scan, struct generation *g, struct candidate *c)
 	    g->live ? !source_verify(s, g) : content_stat(g->file) == -1;
 	if (was_rotated_meanwhile)
 		return (COMPARISON_UNDECIDED);
-	if (!is_longer_version(g, c))
+	if (!is_longer_version(s, g, c))
 		return (COMPARISON_DISTINCT);
 	scan_assign(scan, g, c);
 	return (COMPARISON_KNOWN);

@@ -188,6 +188,18 @@ ships() {
 	bk-read log | cmp - <(seq 5000; seq 5001)
 }
 
+@test "an earlier copy of the live file does not make its archive look new" {
+	seq -f 'request %g was served without any error' 300 >"$file"
+	bk-ship log "$file"
+	gzip -k "$file"
+	tick
+	echo 'last request' >>"$file"
+	rotate_to app.log.1 'next file'
+	gzip "$file.1"
+	ships log "$file"
+	bk-read log | cmp - <(zcat "$file.1.gz"; cat "$file")
+}
+
 @test "a file that repeats and extends the output of a compressed one is stored" {
 	seq -f 'checked table %g: ok' 300 >"$file"
 	bk-ship log "$file"
