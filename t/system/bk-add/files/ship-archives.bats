@@ -211,6 +211,7 @@ ships() {
 	bk-read log | cmp - <(zcat -f "$file"{.2.gz,.1,})
 }
 
+# bats test_tags=quick
 @test "a run on a copy takes the position if the file has been emptied" {
 	seq 300 >"$file"
 	bk-ship log "$file"
@@ -224,6 +225,7 @@ ships() {
 	bk-read log | cmp - <(seq 400; seq 400)
 }
 
+# bats test_tags=quick
 @test "an archive that is older than a shipped file is not a copy of its start" {
 	seq 5000 >"$file"
 	bk-ship log "$file"
