@@ -299,7 +299,10 @@ shift_archives() {
 			case $((RANDOM % 6)) in
 			0) ships "log$seed." "$file" ;;
 			1) [ ! -e "$file.1" ] || gzip "$file.1" ;;
-			2 | 3) shift_archives && rotate_to app.log.1 $((++n)) ;;
+			2 | 3)
+				shift_archives
+				rotate_to app.log.1 $((++n))
+				;;
 			# A run warns if it cannot find the file that last had the archive's name.
 			*)
 				archive=${archives[RANDOM % ${#archives[@]}]}
