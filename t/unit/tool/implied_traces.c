@@ -485,7 +485,7 @@ test_gin(void)
 	static const char *const panics[] = {GIN_DUMP
 	    "boom\n" GIN_FRAME "\tmain.func1: panic(\"boom\")\n",
 	    GIN_DUMP "Error 1062: duplicate\n" GIN_FRAME GIN_FRAME,
-	    "GET /orders failed\n" GIN_FRAME};
+	    ("GET /orders failed\n" GIN_FRAME)};
 
 	tap_case(
 	    "requests join only the header of Gin, and only before frames");

@@ -389,7 +389,7 @@ static void
 test_late_times(void)
 {
 	static const char *const lines[] = {"2021-03-09 14:05:07",
-	    "[1615295107] x", ACCESS("13:05:07"), "INFO 2021-03-09 14:05:07",
+	    "[1615295107] x", (ACCESS("13:05:07")), "INFO 2021-03-09 14:05:07",
 	    "INFO Mar  9 14:05:07 x", "INFO 9.3.2021 14:05:07 port 1:5000",
 	    "INFO 20210309T130507Z", "type=X msg=audit(1615295107.000:7777):",
 	    "INFO 2021/03/09 14:05:07", "INFO 09-Mar-2021 14:05:07",
