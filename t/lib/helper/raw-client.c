@@ -18,8 +18,8 @@
  * The following commands use the digest and password of that ledger. FLAGS has letters for
  * a (r)ecovery add, a (b)atch, a (c)orrupt digest and a wrong (k)ey:
  *
- *   add BOOKIE LEDGER FLAGS LAC ENTRY TIME TEXT, lac BOOKIE LEDGER FLAGS LAC
- *   read BOOKIE LEDGER FLAGS ENTRY
+ *   add BOOKIE LEDGER FLAGS LAC ENTRY TIME TEXT [LENGTH]
+ *   lac BOOKIE LEDGER FLAGS LAC, read BOOKIE LEDGER FLAGS ENTRY
  */
 #include "client/core/credentials.h"
 #include "config/opt/common.h"
@@ -303,6 +303,7 @@ encode_entry(const struct bk_digester *d, struct bk_buf *body)
 	    bytes(7), number(6), (int)d->type};
 	struct bk_batch_builder batch = {0};
 
+	e.header.length = number(8);
 	if (has_flag('c'))
 		e.digest = BK_BATCH_OPAQUE;
 	if (!has_flag('b'))
