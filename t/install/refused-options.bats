@@ -1,11 +1,12 @@
 #!/usr/bin/env bats
-# Compares the table of lib/check-upgrade with the programs. Each option of the newest
-# release, and each of its abbreviations, must be reported if and only if it is now refused.
+# Compares the table of lib/check-upgrade with the programs. Each option of release
+# 0.7.0, and each of its abbreviations, must be reported if and only if it is now refused.
 # limit: 200 s
 # bats file_tags=release
 # suite: ops
 
-# shellcheck disable=SC2154 # variables of common.bash and releases.bash
+# shellcheck disable=SC2034,SC2154 # variables of common.bash and releases.bash
+release=938f6ce229d5b7085f6c1e50974dbcb552f5af5e
 load ../lib/shell/common
 load ../lib/shell/releases
 

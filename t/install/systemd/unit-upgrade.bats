@@ -1,10 +1,11 @@
 #!/usr/bin/env bats
-# Upgrades a machine whose shipping units run the newest release, with "make install".
+# Upgrades a machine whose shipping units run release 0.7.0, with "make install".
 # limit: 300 s
 # bats file_tags=root,release
 # suite: ops
 
-# shellcheck disable=SC2016,SC2154 # shells of the machine; variables of common.bash
+# shellcheck disable=SC2016,SC2034,SC2154 # shells of the machine; variables of lib
+release=938f6ce229d5b7085f6c1e50974dbcb552f5af5e
 load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/machine
