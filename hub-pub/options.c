@@ -137,7 +137,7 @@ parse_rule(const char *rule, struct bk_hub_retention *keep)
 	} else if (rule[strspn(rule, "0123456789. ")] == '\0') {
 		why = "has no unit";
 	} else if (bk_parse_time(rule, &n, &why) == 0) {
-		if ((why = bk_limit_ambiguity(rule, BK_OPT_TIME)) == NULL)
+		if ((why = bk_limit_ambiguity(rule, true)) == NULL)
 			limit = &keep->age_ms;
 		n /= BK_MS;
 	} else if (bk_parse_size(rule, &n, &ignored) == 0) {

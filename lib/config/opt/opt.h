@@ -9,6 +9,8 @@
 #ifndef BK_OPT_H
 #define BK_OPT_H
 
+#include "base/text/quantity.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -181,26 +183,5 @@ struct bk_opt *bk_opt_find(const struct bk_program *p, const char *name);
  * Returns 0, or -1 with the reason in *why. */
 int bk_opt_set(struct bk_opt *o, const char *text, enum bk_opt_origin origin,
     const char *where, const char **why);
-
-/* Parsers for option values. Each returns 0, or -1 with a static reason in
- * *why, such as "is too large", to print after the value. Sizes ("64k", "1.5
- * GB") use powers of 1024. A time ("5s", "1h30m", "30 days") without a unit is
- * in seconds. */
-int bk_parse_size(const char *text, int64_t *bytes, const char **why);
-int bk_parse_time(const char *text, int64_t *ns, const char **why);
-int bk_parse_bool(const char *text, bool *value, const char **why);
-int bk_parse_count(const char *text, int64_t *n, const char **why);
-/* Return why a valid size or time may not limit the retention of data, or NULL if it
- * may. The reason is a missing unit, or the time unit "m". */
-const char *bk_limit_ambiguity(const char *text, enum bk_opt_kind kind);
-/* Format a size or time exactly, in the largest unit that divides it: "64k",
- * "1s". */
-void bk_print_size(char *out, size_t size, int64_t bytes);
-void bk_print_time(char *out, size_t size, int64_t ns);
-/* Format a rounded size for display: "1.5G", "71M". */
-void bk_human_size(int64_t bytes, char out[16]);
-/* Parse a decimal or 0x-prefixed integer from min to max. Returns 0, or -1 if
- * it is invalid. */
-int bk_parse_int(const char *text, int64_t min, int64_t max, int64_t *out);
 
 #endif

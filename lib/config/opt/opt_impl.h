@@ -39,8 +39,6 @@ int bk_opt_set_typed(struct bk_opt *o, const char *value, const char *literal,
 void bk_opt_resolve_operands(const struct bk_program *p, char **operands,
     int n);
 
-/* Return whether `word` is a unit of size or time, including months and years. */
-bool bk_opt_is_unit(const char *word);
 /* Record whether the arguments in `rest`, which ends with NULL, continue the
  * size or time `value` of an option. `value` is NULL if the option has none. */
 void bk_opt_find_split(const struct bk_opt *o, const char *value,

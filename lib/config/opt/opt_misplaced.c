@@ -44,8 +44,7 @@ has_number_and_unit(const char *word)
 
 	return (len > 0 && !is_number(word) &&
 	    (bk_parse_time(word, &n, &why) == 0 ||
-		bk_parse_size(word, &n, &why) == 0 ||
-		bk_opt_is_unit(word + len)));
+		bk_parse_size(word, &n, &why) == 0 || bk_is_unit(word + len)));
 }
 
 const char *
@@ -56,7 +55,7 @@ bk_opt_resemblance(const char *previous, const char *operand)
 		return ("an option");
 	if (has_number_and_unit(operand))
 		return ("a time or size");
-	if (previous != NULL && is_number(previous) && bk_opt_is_unit(operand))
+	if (previous != NULL && is_number(previous) && bk_is_unit(operand))
 		return ("the unit of a time or size");
 	return (NULL);
 }

@@ -108,7 +108,7 @@ may_continue(const struct bk_opt *o, const char *value, const char *word)
 	if (bk_opt_type_has(o->arg, BK_TYPE_SIZE | BK_TYPE_TIME))
 		return (true);
 	return (o->kind == BK_OPT_INT &&
-	    (bk_opt_is_unit(word) || has_quantity_form(word)));
+	    (bk_is_unit(word) || has_quantity_form(word)));
 }
 
 void

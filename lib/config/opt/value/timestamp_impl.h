@@ -20,7 +20,5 @@ struct bk_date_fields {
  * the date exists is not checked. Returns 0 or -1. *why is replaced only
  * if the text resembles a date, so that a specific reason is known. */
 int bk_date_scan(const char *text, struct bk_date_fields *f, const char **why);
-/* Like bk_parse_time(), but replace *why only if the text resembles a duration. */
-int bk_duration_scan(const char *text, int64_t *ns, const char **why);
 
 #endif

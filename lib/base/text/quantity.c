@@ -1,9 +1,7 @@
-/* opt_number.c - parses and formats numbers, sizes, times and booleans. */
-#include "config/opt/opt.h"
+/* quantity.c - parses and formats numbers, sizes, times and booleans. */
+#include "base/text/quantity.h"
 
 #include "base/text/text.h"
-#include "config/opt/opt_impl.h"
-#include "config/opt/value/timestamp_impl.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -143,7 +141,7 @@ scale_term(const struct term *t, int64_t scale, int64_t *sum, const char **why)
 }
 
 bool
-bk_opt_is_unit(const char *word)
+bk_is_unit(const char *word)
 {
 	struct term t = {.unit = word, .nunit = strlen(word)};
 
@@ -210,7 +208,7 @@ bk_parse_time(const char *text, int64_t *ns, const char **why)
 }
 
 const char *
-bk_limit_ambiguity(const char *text, enum bk_opt_kind kind)
+bk_limit_ambiguity(const char *text, bool is_time)
 {
 	const char *ignored;
 	struct term t;
@@ -220,10 +218,10 @@ bk_limit_ambiguity(const char *text, enum bk_opt_kind kind)
 		return (NULL);
 	while (read_term(&text, &t, &ignored) == 0) {
 		if (t.nunit == 0)
-			return (kind == BK_OPT_TIME ?
+			return (is_time ?
 				"has no unit; add s, min, h, d or w, as in 7d" :
 				"has no unit; add B, k, M, G or T, as in 10G");
-		if (kind == BK_OPT_TIME && is_listed(t.unit, t.nunit, "m"))
+		if (is_time && is_listed(t.unit, t.nunit, "m"))
 			return (MINUTES_OR_MONTHS("m"));
 	}
 	return (NULL);
