@@ -2,6 +2,7 @@
 #include "crypto/rights.h"
 
 #include "base/array.h"
+#include "base/text/quantity.h"
 #include "base/text/text.h"
 #include "crypto/hashed_name.h"
 
@@ -17,6 +18,7 @@
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 /* The size of a host's name with a hyphen, a hash and a dot. */
 #define PREFIX_SIZE (BK_HOST_MAX + BK_NAME_HASH_DIGITS + 3)
+#define DEFAULT_MAX_GROWTH (UINT64_C(256) << 20)
 
 struct bk_grant {
 	enum bk_right right;
@@ -122,6 +124,22 @@ parse_limit(uint32_t *limit, char **rest)
 }
 
 static int
+parse_max_growth(struct bk_rights *r, char **rest)
+{
+	char separator, *size = bk_text_word(rest, ",", &separator);
+	const char *ignored;
+	int64_t bytes;
+
+	if (size == NULL || bk_parse_size(size, &bytes, &ignored) == -1 ||
+	    bytes == 0) {
+		errno = EINVAL;
+		return (-1);
+	}
+	r->max_growth = (uint64_t)bytes;
+	return (0);
+}
+
+static int
 parse_right(struct bk_rights *r, const char *host, char **rest,
     const char **mistake)
 {
@@ -139,6 +157,8 @@ parse_right(struct bk_rights *r, const char *host, char **rest,
 		for (size_t i = 0; i < BK_NKEY_LIMITS; i++)
 			if (bk_text_same_name(word, key_limits[i].name))
 				return (parse_limit(&r->limits[i], rest));
+		if (bk_text_same_name(word, "max-growth"))
+			return (parse_max_growth(r, rest));
 		/* A blank directly after "=" ends the pattern. For example,
 		 * "add= read" is the right "add" with an empty pattern,
 		 * followed by the right "read". */
@@ -295,6 +315,14 @@ bk_rights_limit(const struct bk_rights *r, enum bk_key_limit limit)
 	if (r->limits[limit] != 0)
 		return (r->limits[limit]);
 	return (r->host != NULL ? key_limits[limit].standard : UINT32_MAX);
+}
+
+uint64_t
+bk_rights_max_growth(const struct bk_rights *r)
+{
+	if (r->max_growth != 0)
+		return (r->max_growth);
+	return (r->host != NULL ? DEFAULT_MAX_GROWTH : UINT64_MAX);
 }
 
 bool

@@ -9,6 +9,7 @@
  *	relay                               send hub-to-hub requests
  *	own                                 append to and read the peer's own logs
  *	max-sessions=N max-logs=N max-watches=N   limits at a gate
+ *	max-growth=SIZE                     metadata that a gate lets it add per day
  *
  * NAME (a named log) and TOPIC are literal names or shell patterns. A peer with
  * no listed rights has all rights. The own logs of the peer HOST are WORD.HOST,
@@ -50,6 +51,7 @@ struct bk_rights {
 	/* The peer's name if it has the right `own`, otherwise NULL. */
 	char *host;
 	uint32_t limits[BK_NKEY_LIMITS]; /* 0 if the limit is not given. */
+	uint64_t max_growth; /* In bytes, or 0 if it is not given. */
 };
 
 /* Parse a list of rights, modifying `text`. Returns 0, or -1 with errno. EINVAL
@@ -68,6 +70,9 @@ bool bk_rights_append_only(const struct bk_rights *r);
 /* Return the limit that r gives. The default is 1,000 sessions, 100,000 logs
  * and 100,000 watches for a peer with `own`, and UINT32_MAX for other peers. */
 uint32_t bk_rights_limit(const struct bk_rights *r, enum bk_key_limit limit);
+/* Return how many bytes of metadata the peer may add per day. The default is
+ * 256 MiB for a peer with `own`, and UINT64_MAX for other peers. */
+uint64_t bk_rights_max_growth(const struct bk_rights *r);
 /* Return the word for a right or a limit, such as "add" or "max-logs". */
 const char *bk_right_name(enum bk_right right);
 const char *bk_key_limit_name(enum bk_key_limit limit);

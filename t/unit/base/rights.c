@@ -64,6 +64,19 @@ test_own(void)
 		parse("max-logs") == -1,
 	    "a limit is a positive number");
 
+	tap_case("max-growth is a size, with a default only with own");
+	ok(parse("add") == 0 && bk_rights_max_growth(&rights) == UINT64_MAX,
+	    "no limit");
+	ok(parse("own") == 0 && bk_rights_max_growth(&rights) == 256 << 20,
+	    "the default");
+	ok(parse("own max-growth=8G read") == 0 &&
+		bk_rights_max_growth(&rights) == UINT64_C(8) << 30,
+	    "the given limit");
+	ok(parse("max-growth=0") == -1 && parse("max-growth=1x") == -1 &&
+		parse("max-growth=-1") == -1 && parse("max-growth=") == -1 &&
+		parse("max-growth") == -1,
+	    "it is a positive size");
+
 	tap_case("hosts overlap if a log would belong to both");
 	ok(bk_own_logs_overlap("a", "a.b") && bk_own_logs_overlap("a.b", "a") &&
 		bk_own_logs_overlap("a.b", "a_b") &&
