@@ -55,7 +55,8 @@ struct bk_admin_cmd {
 };
 
 /* Append the encoded command to out, with control characters replaced by
- * spaces. Return 0, or -1 with errno set to ENOMEM. */
+ * spaces. Return 0, or -1 with errno set to ENOMEM, or to EINVAL if the decoder
+ * would refuse the command. */
 int bk_admin_cmd_encode(const struct bk_admin_cmd *o, struct bk_buf *out);
 /* Decode a command. Return BK_OK or BK_EBADMETA. */
 enum bk_status bk_admin_cmd_decode(struct bk_bytes data,

@@ -1,9 +1,11 @@
 /* admin_cmd_codec.c - the text format and node paths of admin commands. */
 #include "meta/bookie/admin_cmd_impl.h"
 #include "meta/codec/lines.h"
+#include "meta/codec/read_back.h"
 #include "meta/ledger/tree.h"
 
 #include <bsd/string.h>
+#include <errno.h>
 #include <string.h>
 
 #define HEADER "bkorder 1"
@@ -41,20 +43,33 @@ put_line(struct bk_buf *out, const char *key, const char *value)
 	return (bk_buf_put_u8(out, '\n'));
 }
 
+static enum bk_status
+try_decode(struct bk_bytes data)
+{
+	struct bk_admin_cmd o;
+
+	return (bk_admin_cmd_decode(data, &o));
+}
+
 int
 bk_admin_cmd_encode(const struct bk_admin_cmd *o, struct bk_buf *out)
 {
 	const char *status =
 	    o->state == BK_ADMIN_CMD_DONE ? bk_status_name(o->status) : "";
+	size_t before = bk_buf_len(out);
+	bool failed;
 
-	return (bk_buf_printf(out, "%s\n", HEADER) != 0 ||
-		    put_line(out, "verb", o->verb) != 0 ||
-		    put_line(out, "arg", o->arg) != 0 ||
-		    put_line(out, "state", states[o->state]) != 0 ||
-		    put_line(out, "status", status) != 0 ||
-		    put_line(out, "text", o->text) != 0 ?
-		-1 :
-		0);
+	if (o->state < BK_ADMIN_CMD_SENT || o->state > BK_ADMIN_CMD_DONE) {
+		errno = EINVAL;
+		return (-1);
+	}
+	failed = bk_buf_printf(out, "%s\n", HEADER) != 0 ||
+	    put_line(out, "verb", o->verb) != 0 ||
+	    put_line(out, "arg", o->arg) != 0 ||
+	    put_line(out, "state", states[o->state]) != 0 ||
+	    put_line(out, "status", status) != 0 ||
+	    put_line(out, "text", o->text) != 0;
+	return (bk_read_back(out, before, failed ? -1 : 0, try_decode));
 }
 
 static bool

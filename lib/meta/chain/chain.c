@@ -9,10 +9,10 @@
  * requires, and then reads both again.
  */
 #include "meta/chain/chain.h"
+#include "meta/codec/read_back.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <string.h>
 
 /* Return the index of the page (a metadata node with up to BK_CHAIN_PAGE ledger
@@ -193,7 +193,7 @@ encode_chains(const struct bk_chain *a, const struct bk_chain *b,
 
 	bk_buf_init(&before);
 	if (bk_chain_encode(a, &before) != 0 || bk_chain_encode(b, out) != 0)
-		status = errno == EINVAL ? BK_EINVAL : BK_ENOMEM;
+		status = bk_encoder_error();
 	*same = status == BK_OK && bk_buf_len(&before) == bk_buf_len(out) &&
 	    memcmp(bk_buf_head(&before), bk_buf_head(out), bk_buf_len(out)) ==
 		0;

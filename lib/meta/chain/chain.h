@@ -93,7 +93,7 @@ struct bk_chain {
 enum { BK_ROLL_FOR_TRUNCATION = 1, BK_ROLL_FOR_REPAIR };
 
 /* Append the encoded record to out. Return 0, or -1 with errno set to ENOMEM,
- * or to EINVAL if c->lock_owner contains control characters. */
+ * or to EINVAL if the decoder would refuse the record. */
 int bk_chain_encode(const struct bk_chain *c, struct bk_buf *out);
 /* Decode a chain record. Return BK_OK, BK_EBADMETA, or BK_ENEWER for an
  * unsupported format version. */

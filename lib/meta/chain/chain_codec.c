@@ -4,8 +4,10 @@
  */
 #include "meta/chain/chain.h"
 #include "meta/codec/lines.h"
+#include "meta/codec/read_back.h"
 #include "meta/ledger/tree.h"
 
+#include <assert.h>
 #include <bsd/string.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -70,8 +72,8 @@ put_field(const struct bk_chain *c, const struct field *f, struct bk_buf *out)
 	const char *at = (const char *)c + f->offset;
 	int64_t v;
 
-	/* Read each field as a signed integer. That is safe for the unsigned
-	 * fields too, because no value exceeds INT64_MAX. */
+	/* An unsigned value above INT64_MAX becomes negative, which the decoder
+	 * refuses. */
 	v = f->type == FIELD_I32 ? *(const int32_t *)at : *(const int64_t *)at;
 	if (v == 0 && f->offset != offsetof(struct bk_chain, id))
 		return (0);
@@ -93,19 +95,26 @@ put_chain(const struct bk_chain *c, struct bk_buf *out)
 	return (bk_buf_printf(out, "holder %s\n", c->lock_owner));
 }
 
+static enum bk_status
+try_chain(struct bk_bytes data)
+{
+	struct bk_chain c;
+
+	return (bk_chain_decode(data, &c));
+}
+
 int
 bk_chain_encode(const struct bk_chain *c, struct bk_buf *out)
 {
 	size_t before = bk_buf_len(out);
 
-	if (!lock_owner_valid(c->lock_owner)) {
+	/* A newline in the lock owner would be read as the start of another field. */
+	if (!lock_owner_valid(c->lock_owner) || c->state < BK_CHAIN_WRITING ||
+	    c->state > BK_CHAIN_DELETED) {
 		errno = EINVAL;
 		return (-1);
 	}
-	if (put_chain(c, out) == 0)
-		return (0);
-	out->end = out->start + before;
-	return (-1);
+	return (bk_read_back(out, before, put_chain(c, out), try_chain));
 }
 
 static bool
@@ -183,6 +192,8 @@ bk_chain_page_encode(const struct bk_chain_page *p, struct bk_buf *out)
 	size_t before = bk_buf_len(out);
 	int rc = bk_buf_printf(out, PAGE_KIND " " BK_LINES_VERSION "\n");
 
+	/* The decoder accepts any ids, so the page need not be read back. */
+	assert(p->n <= BK_CHAIN_PAGE);
 	for (size_t i = 0; i < p->n && rc == 0; i++) {
 		if (p->ledgers[i] < 0)
 			rc = bk_buf_printf(out, TRUNCATED "\n");

@@ -7,6 +7,7 @@
  * the id in the name node shows whether the request succeeded.
  */
 #include "meta/chain/chain.h"
+#include "meta/codec/read_back.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -67,7 +68,7 @@ create_nodes(const struct bk_tree *t, const char *name,
 	    {.kind = BK_OP_CREATE, .path = chain_path},
 	    {.kind = BK_OP_CREATE, .path = name_path},
 	};
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	struct bk_buf record;
 	char id[ID_SIZE];
 
@@ -80,6 +81,8 @@ create_nodes(const struct bk_tree *t, const char *name,
 	if (bk_chain_encode(chain, &record) == 0) {
 		ops[0].data = bk_buf_content(&record);
 		status = bk_node_multi(t->meta, ops, 2, failed);
+	} else {
+		status = bk_encoder_error();
 	}
 	bk_buf_fini(&record);
 	return (status);

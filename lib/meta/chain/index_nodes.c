@@ -95,8 +95,13 @@ bk_index_node_create(const struct bk_tree *tree, int64_t chain_id,
     const struct bk_index_node *node)
 {
 	char path[BK_PATH_MAX + 1];
+	struct bk_index_node parsed;
+	const char *name;
 
 	node_path(tree, chain_id, node, path);
+	if ((name = strrchr(path, '/')) == NULL ||
+	    !parse_name(name + 1, &parsed))
+		return (BK_EINVAL);
 	return (bk_tree_ensure(tree, path, (struct bk_bytes){0}));
 }
 

@@ -2,6 +2,7 @@
 #include "meta/chain/shipper_record.h"
 
 #include "meta/chain/waiter.h"
+#include "meta/codec/read_back.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -11,11 +12,20 @@
 /* Like that of a waiter, the record is a series of NUL-terminated strings. */
 enum { VERSION, NAME, HOST, LOGS, PROCESS, HAS_LOGS, RESTARTS, STEADY, ERROR };
 
+static enum bk_status
+try_decode(struct bk_bytes data)
+{
+	struct bk_shipper_record r;
+
+	return (bk_shipper_record_decode(data, &r) ? BK_OK : BK_EBADMETA);
+}
+
 int
 bk_shipper_record_encode(const struct bk_shipper_record *r, struct bk_buf *out)
 {
 	const char *texts[] = {FORMAT, r->name, r->host, r->logs, r->process};
 	const int64_t numbers[] = {r->has_logs, r->restarts, r->steady_ms};
+	size_t before = bk_buf_len(out);
 	int failed = 0;
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
@@ -25,7 +35,7 @@ bk_shipper_record_encode(const struct bk_shipper_record *r, struct bk_buf *out)
 	if (r->input_error != NULL)
 		failed |=
 		    bk_buf_put(out, r->input_error, strlen(r->input_error) + 1);
-	return (failed);
+	return (bk_read_back(out, before, failed, try_decode));
 }
 
 bool

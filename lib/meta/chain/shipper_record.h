@@ -38,7 +38,8 @@ struct bk_shipper_record {
 	const char *input_error;
 };
 
-/* Append the record to `out`. Return 0, or -1 when out of memory. */
+/* Append the record to `out`. Return 0, or -1 with errno set to ENOMEM, or to
+ * EINVAL if the decoder would refuse the record. */
 int bk_shipper_record_encode(const struct bk_shipper_record *r,
     struct bk_buf *out);
 /* Return false if the record is invalid or of a newer version. Its strings point into

@@ -90,7 +90,7 @@ enum bk_status bk_ledger_meta_decode(struct bk_bytes data,
  * Append `m` to `out` in the format m->format. Like Apache's client, omit
  * fields that the format lacks. The creation token m->ctoken is written as it
  * is; when updating a ledger, the caller must first set it to 0. Return 0, or
- * -1 with errno set to ENOMEM, or to EINVAL for an unknown format.
+ * -1 with errno set to ENOMEM, or to EINVAL if the decoder would refuse `m`.
  */
 int bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out);
 

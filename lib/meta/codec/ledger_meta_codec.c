@@ -4,6 +4,8 @@
  */
 #include "meta/codec/ledger_meta_codec.h"
 
+#include "meta/codec/read_back.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -153,14 +155,23 @@ encode_body(const struct bk_ledger_meta *m, struct bk_buf *out)
 	}
 }
 
+static enum bk_status
+try_decode(struct bk_bytes data)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status = bk_ledger_meta_decode(data, &m, NULL);
+
+	bk_ledger_meta_fini(&m);
+	return (status);
+}
+
 int
 bk_ledger_meta_encode(const struct bk_ledger_meta *m, struct bk_buf *out)
 {
 	size_t before = bk_buf_len(out);
+	int rc = bk_buf_printf(out, HEADER "%d\n", m->format);
 
-	if (bk_buf_printf(out, HEADER "%d\n", m->format) == 0 &&
-	    encode_body(m, out) == 0)
-		return (0);
-	out->end = out->start + before;
-	return (-1);
+	if (rc == 0)
+		rc = encode_body(m, out);
+	return (bk_read_back(out, before, rc, try_decode));
 }

@@ -2,6 +2,7 @@
 #include "meta/hub/hub_peers.h"
 
 #include "meta/codec/lines.h"
+#include "meta/codec/read_back.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
 
@@ -73,6 +74,16 @@ decode(struct bk_bytes text, struct bk_hub_peers *p)
 	return (p->keep_ms < 0 || p->keep_bytes < 0 ? BK_EBADMETA : status);
 }
 
+static enum bk_status
+try_decode(struct bk_bytes data)
+{
+	struct bk_hub_peers p = {0};
+	enum bk_status status = decode(data, &p);
+
+	bk_buf_fini(&p.peers);
+	return (status);
+}
+
 enum bk_status
 bk_hub_peers_remove(const struct bk_tree *t, const char *id)
 {
@@ -89,14 +100,16 @@ bk_hub_peers_store(const struct bk_tree *t, const struct bk_hub_peers *p)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf text = {0};
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 
 	if (bk_buf_len(&p->peers) == 0)
 		return (bk_hub_peers_remove(t, p->hub.id));
 	bk_tree_path(t, path, PARENT "/%s", p->hub.id);
-	if (encode(p, &text) == 0)
+	if (bk_read_back(&text, 0, encode(p, &text), try_decode) == 0)
 		status = bk_node_set(t->meta, path, bk_buf_content(&text),
 		    BK_ANY_VERSION, NULL);
+	else
+		status = bk_encoder_error();
 	if (status == BK_ENONODE)
 		status = bk_node_create_path(t->meta, path,
 		    bk_buf_content(&text), BK_NODE_PERSISTENT, NULL);

@@ -5,6 +5,7 @@
  * creation token in its metadata shows whether the first attempt or another
  * client created it.
  */
+#include "meta/codec/read_back.h"
 #include "meta/ledger/mark_node.h"
 #include "meta/ledger/tree.h"
 
@@ -58,7 +59,7 @@ bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
 {
 	struct bk_ledger_meta copy = *m; /* A shallow copy, for the token. */
 	bool generate = ledger_id == -1;
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	struct bk_buf encoded;
 
 	copy.ctoken = random_token();
@@ -71,6 +72,8 @@ bk_ledger_create_node(const struct bk_tree *tree, int64_t ledger_id,
 				status = create_node(tree, ledger_id,
 				    bk_buf_content(&encoded), copy.ctoken);
 		} while (status == BK_EEXIST && generate);
+	} else {
+		status = bk_encoder_error();
 	}
 	bk_buf_fini(&encoded);
 	*id = status == BK_OK ? ledger_id : -1;

@@ -8,6 +8,7 @@
  * retried without limit. Lost responses are retried until the tree's retry
  * timeout expires.
  */
+#include "meta/codec/read_back.h"
 #include "meta/ledger/closing_time.h"
 #include "meta/ledger/tree.h"
 
@@ -32,7 +33,7 @@ static enum bk_status
 write_meta(const struct bk_tree *tree, int64_t id,
     struct bk_joint_commit *joint, struct bk_ledger_meta *m, int32_t *version)
 {
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	char path[BK_PATH_MAX + 1];
 	struct bk_node_stat stat = {0};
 	struct bk_buf out;
@@ -47,6 +48,8 @@ write_meta(const struct bk_tree *tree, int64_t id,
 			.data = bk_buf_content(&out),
 			.version = *version},
 		    joint, &stat);
+	else
+		status = bk_encoder_error();
 	bk_buf_fini(&out);
 	if (status == BK_OK)
 		*version = stat.version;
