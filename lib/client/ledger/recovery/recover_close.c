@@ -16,6 +16,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 static int64_t
 last_entry(const struct bk_recovery *rec)
@@ -45,8 +46,9 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 			return (BK_UPDATE_STOP);
 	}
 	m->state = BK_LEDGER_CLOSED;
-	m->last_entry = last_entry(rec);
-	m->length = rec->length;
+	/* A faulty writer can store entries whose id or length no metadata may hold. */
+	m->last_entry = MIN(last_entry(rec), BK_ENTRY_ID_MAX);
+	m->length = MAX(rec->length, 0);
 	bk_parked_retire(m);
 	if (rec->due != NULL && rec->due->last_entry == m->last_entry)
 		bk_closing_time_set(m, rec->due->parked_ms);
@@ -167,6 +169,12 @@ bk_recover_close(struct bk_recovery *rec)
 		status = read_length(rec);
 	if (status == BK_OK)
 		status = bk_recover_update(rec, mark_closed);
+	if (status == BK_OK && rec->length < 0)
+		bk_log(BK_LOG_WARNING,
+		    "ledger %" PRId64
+		    ": its last entry states the invalid length %" PRId64
+		    "; closed with the length 0",
+		    rec->ledger_id, rec->length);
 	if (status == BK_OK && bk_lost_is_suspected(&rec->meta))
 		bk_log(BK_LOG_ERROR,
 		    "ledger %" PRId64 ": restored from a backup and closed as "
