@@ -186,6 +186,7 @@ reading_init_walk(struct reading *r)
 	    .keyring = o->keyring,
 	    .bookie = o->bookie,
 	    .unconfirmed = o->unconfirmed,
+	    .reads_tail = !o->verify,
 	    /* --verify can compare encrypted replicas. */
 	    .ciphertext = o->verify,
 	    .stop = &r->run->stop,

@@ -146,7 +146,8 @@ sample_add(struct sample *s, const struct selection *source)
 	    .ops = &ops,
 	    .password = o->has_password ? &o->password : NULL,
 	    .keyring = o->keyring,
-	    .bookie = o->bookie};
+	    .bookie = o->bookie,
+	    .reads_tail = true};
 	struct bk_log_ranges p = {.walk = &w,
 	    .since = source->window.since,
 	    .until = o->until,

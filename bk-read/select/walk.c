@@ -12,6 +12,7 @@
 #include "bk-read/select/parts.h"
 #include "bk-read/select/recover.h"
 #include "bk-read/select/start.h"
+#include "bk-read/select/tail.h"
 #include "client/walk/log_loop.h"
 #include "config/keys/keyring_file.h"
 #include "config/opt/opt.h"
@@ -89,21 +90,6 @@ report_deleted(void *arg)
 		    "ledger %" PRId64,
 		    s->source.name, s->walk->ledger_id);
 	s->reported_expired = true;
-}
-
-static void
-report_unconfirmed_end(const struct selection *s)
-{
-	const bool is_abandoned = s->last_end == BK_END_ABANDONED;
-
-	bk_log(BK_LOG_ERROR,
-	    "%s: the end of ledger %" PRId64 " is unconfirmed, so acknowledged "
-	    "entries may have been omitted; %s read with --recover",
-	    s->source.name, s->walk->ledger_id,
-	    is_abandoned ? "its writer has ended, so" :
-			   "if its writer has crashed,");
-	if (is_abandoned && s->run->status == EX_OK)
-		run_record_status(s->run, EX_TEMPFAIL);
 }
 
 /* Handles the deletion of the named log: waits until a new log with the same
@@ -259,9 +245,7 @@ read_selected(struct selection *s, const struct bk_log_loop *l, int64_t limit)
 	/* The time of --until has passed. The reader's last confirmed entry may
 	 * be out of date, for example if output was blocked. Open the ledger
 	 * again to update it, and read the remaining entries. */
-	bk_walk_close_ledger(s->walk);
-	if ((status = bk_walk_open_ledger(s->walk, s->walk->ledger_id)) !=
-	    BK_OK)
+	if ((status = bk_walk_reopen_ledger(s->walk)) != BK_OK)
 		return (status);
 	status = read_ledger(&s->reading, limit);
 	s->window.past_until |= !bk_reader_closed(s->walk->reader);
@@ -310,8 +294,8 @@ report_end(const struct pass *pass, int64_t limit)
 		report_restored_end(&s->reading);
 	}
 	if (!s->run->stop && s->last_end != BK_END_CONFIRMED &&
-	    pass->loop.at.ledger + 1 == p->n && limit >= p->last_size)
-		report_unconfirmed_end(s);
+	    pass->loop.at.ledger + 1 == p->n)
+		report_omitted_tail(s, MAX(p->last_size, s->walk->next), limit);
 }
 
 static void

@@ -81,9 +81,11 @@ bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id)
 
 	w->ledger_id = ledger_id;
 	w->lacks_end = false;
-	do
-		status = open_reader(w);
-	while (w->ops->retry(w->arg, status));
+	do {
+		if ((status = open_reader(w)) == BK_OK &&
+		    (status = bk_walk_examine_tail(w)) != BK_OK)
+			bk_walk_close_ledger(w);
+	} while (w->ops->retry(w->arg, status));
 	listed = status == BK_OK && w->chain != NULL;
 	w->expired =
 	    listed && bk_restored_has_expired(w->chain, ledger_id, w->reader);

@@ -58,6 +58,20 @@ struct bk_probes {
 	size_t n;
 };
 
+enum bk_tail_state {
+	BK_TAIL_UNEXAMINED,
+	BK_TAIL_PENDING,  /* A writer or a recovery may still decide the end. */
+	BK_TAIL_COMPLETE, /* No entry after `last` was acknowledged. */
+	BK_TAIL_IN_DOUBT, /* The bookies cannot show that. */
+};
+
+/* What bk_walk_examine_tail() has found out about an open ledger. */
+struct bk_tail {
+	enum bk_tail_state state;
+	int64_t ledger_id,
+	    last; /* No recovery can drop the entries up to `last`. */
+};
+
 /* The owner zeroes a walk and sets the members of the first group. */
 struct bk_walk {
 	struct bk_client *client;
@@ -69,6 +83,7 @@ struct bk_walk {
 	const char *bookie; /* read only from this bookie; may be NULL */
 	enum bk_follow_mode follow;
 	bool unconfirmed; /* also read entries that a recovery could drop */
+	bool reads_tail;  /* count a dead writer's safe entries as confirmed */
 	bool ciphertext;  /* accept an encrypted ledger without keys */
 	const bool *stop; /* steps end early once *stop is true; may be NULL */
 	/* An early walk rehearses the search for a period. It records its probes, so that
@@ -86,6 +101,7 @@ struct bk_walk {
 	bool lacks_end; /* bk_walk_complete() has failed for that ledger */
 	int64_t probed_time; /* timestamp of the entry last probed */
 	struct bk_event confirmed;
+	struct bk_tail tail;
 	struct bk_readers_ahead *ahead; /* see bk_walk_expect(); may be NULL */
 	struct bk_reader *kept;         /* see bk_walk_keep_ledger(), or NULL */
 	int64_t kept_id;
@@ -121,6 +137,8 @@ void bk_walk_close(struct bk_walk *w);
  * ledger may be partial; see bk_reader_open_partial(). */
 enum bk_status bk_walk_open_ledger(struct bk_walk *w, int64_t ledger_id);
 void bk_walk_close_ledger(struct bk_walk *w);
+/* Close the open ledger and open it again, to find its present end. */
+enum bk_status bk_walk_reopen_ledger(struct bk_walk *w);
 /* Like bk_walk_close_ledger(), but reuse the reader if the ledger is opened again
  * soon. */
 void bk_walk_keep_ledger(struct bk_walk *w);
@@ -158,11 +176,15 @@ enum bk_status bk_walk_check_key(struct bk_walk *w);
  * entry known to exist. */
 enum bk_status bk_walk_last(struct bk_walk *w, int64_t *last);
 
+/* With w->reads_tail, apply bk_reader_confirm_tail() if the ledger's writer is dead.
+ * bk_walk_open_ledger() calls this, and reuses the result for the same ledger. */
+enum bk_status bk_walk_examine_tail(struct bk_walk *w);
+
 enum bk_ledger_end {
 	/* All entries are confirmed, or the writer is known to be running. */
 	BK_END_CONFIRMED,
 	BK_END_UNCONFIRMED, /* The writer may still confirm the last entries. */
-	BK_END_ABANDONED,   /* The writer has died without confirming them. */
+	BK_END_ABANDONED,   /* The writer has died, and they are in doubt. */
 };
 
 /*

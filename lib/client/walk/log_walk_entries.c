@@ -3,14 +3,10 @@
 
 #include "base/array.h"
 #include "client/core/lost.h"
-#include "client/name/lock/writer_lock.h"
 #include "client/name/previous_end.h"
 #include "crypto/encrypt.h"
 
 #include <sys/param.h>
-
-/* A running writer confirms an entry within milliseconds. */
-#define CONFIRM_TIMEOUT (2 * BK_SECOND)
 
 static bool
 got_probed(void *arg, const struct bk_read_entry *e)
@@ -107,74 +103,6 @@ bk_walk_last(struct bk_walk *w, int64_t *last)
 			return (status);
 	}
 	return (BK_OK);
-}
-
-enum writer_state { WRITER_UNKNOWN, WRITER_RUNNING, WRITER_GONE };
-
-/* Judge the ledger's writer by the lock of its named log, if it has one. */
-static enum writer_state
-judge_writer(const struct bk_walk *w)
-{
-	int64_t chain_id = bk_ledger_chain_id(bk_reader_meta(w->reader));
-	struct bk_lock_holder holder;
-
-	if (chain_id < 0)
-		return (WRITER_UNKNOWN);
-	(void)bk_writer_lock_read(w->client->tree, chain_id, BK_NO_WATCH,
-	    &holder);
-	if (!holder.is_alive)
-		return (WRITER_GONE);
-	return (bk_lock_owner_running(holder.owner) ? WRITER_RUNNING :
-						      WRITER_UNKNOWN);
-}
-
-static bool
-is_confirmed(const struct bk_walk *w, int64_t entry)
-{
-	return (
-	    bk_reader_closed(w->reader) || bk_reader_lac(w->reader) >= entry);
-}
-
-static enum bk_status
-await_confirmation(struct bk_walk *w, int64_t entry)
-{
-	enum bk_status status;
-
-	bk_reader_wait(w->reader, entry - 1, CONFIRM_TIMEOUT, bk_event_complete,
-	    &w->confirmed);
-	status = bk_event_wait(w->client->env, &w->confirmed, BK_FOREVER);
-	return (
-	    status == BK_ETIMEOUT ? bk_fiber_check(w->client->env) : status);
-}
-
-enum bk_status
-bk_walk_confirm_end(struct bk_walk *w, enum bk_ledger_end *end)
-{
-	int64_t last = bk_reader_last_stored(w->reader);
-	enum bk_status status = BK_OK;
-	enum writer_state writer;
-
-	*end = BK_END_CONFIRMED;
-	if (w->unconfirmed || is_confirmed(w, last))
-		return (BK_OK);
-	if ((writer = judge_writer(w)) != WRITER_GONE)
-		status = await_confirmation(w, last);
-	if (status == BK_OK && is_confirmed(w, last))
-		return (BK_OK);
-	if (status == BK_OK && writer != WRITER_GONE)
-		writer = judge_writer(w);
-	/* The owner of the lock may be a successor that recovers the ledger. */
-	if (status == BK_OK && writer == WRITER_RUNNING &&
-	    bk_reader_meta(w->reader)->state == BK_LEDGER_OPEN)
-		return (BK_OK);
-	/* The writer may have closed the ledger just before it ended. */
-	bk_walk_close_ledger(w);
-	if (status == BK_OK &&
-	    (status = bk_walk_open_ledger(w, w->ledger_id)) == BK_OK &&
-	    !is_confirmed(w, last))
-		*end = writer == WRITER_GONE ? BK_END_ABANDONED :
-					       BK_END_UNCONFIRMED;
-	return (status);
 }
 
 bool

@@ -82,10 +82,11 @@ def output_of(*command: str) -> str:
     return result.stdout
 
 
-def hides_last_entries(result: subprocess.CompletedProcess[str]) -> bool:
-    """Return whether bk-read failed only for the unconfirmed end of a dead writer."""
+def has_end_in_doubt(result: subprocess.CompletedProcess[str]) -> bool:
+    """Return whether bk-read failed only because a dead writer's end is in doubt."""
     return (result.returncode == os.EX_TEMPFAIL
-            and result.stderr.rstrip().endswith("so read with --recover"))
+            and result.stderr.rstrip().endswith(("so run 'bk-ledger status'",
+                                                 "so run 'bk-ledger close'")))
 
 
 def run_as_step(*command: str) -> subprocess.CompletedProcess[str]:

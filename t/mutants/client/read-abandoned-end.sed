@@ -1,6 +1,6 @@
-# bk-read/select/walk.c
-# bk-read fails if a dead writer's last entries are hidden.
-# test: t/system/bk-read/read-position.bats
-# case: the unconfirmed end of a crashed writer is reported and not printed
+# bk-read/select/tail.c
+# bk-read fails if it omits entries of a dead writer that are in doubt.
+# test: t/system/bk-read/dead-writer.bats
+# case: an unreachable bookie fails only a read that could select the entries in doubt
 # expect: expected exit code 75
-s/if (is_abandoned && s->run->status == EX_OK)/if (false)/
+s/if (s->last_end == BK_END_ABANDONED && s->run->status == EX_OK)/if (false)/

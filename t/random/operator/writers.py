@@ -8,7 +8,7 @@ from subprocess import CompletedProcess
 
 from costs import Costs
 from hosts import Host
-from process import (Failure, Process, attempt, check_survivors, hides_last_entries,
+from process import (Failure, Process, attempt, check_survivors, has_end_in_doubt,
                      output_of, step, wait_until)
 from retention import History, Limits
 
@@ -167,10 +167,15 @@ class LogWriter(Writer):
                           f"{self.name} keeps {self.history.limits}: {result.stderr}")
 
     def check(self, *command: str, may_end_early: bool = False) -> list[str]:
-        """Run a command that prints the log, check its lines and return them."""
-        count = 0 if may_end_early else len(self.acknowledged())
+        """Run a command that prints the log, check its lines and return them.
+
+        Even with `may_end_early`, the command must report that it omits the last lines.
+        """
+        count = len(self.acknowledged())
         result = attempt(*command)
-        if not (may_end_early and hides_last_entries(result)):
+        if may_end_early and "is unconfirmed" in result.stderr:
+            count = 0
+        if not (may_end_early and has_end_in_doubt(result)):
             self.check_status(result)
         self.check_lines(result.stdout.splitlines(), count)
         return result.stdout.splitlines()

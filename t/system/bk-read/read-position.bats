@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A log as a write-ahead log: bk-add reports its takeover, and bk-read resumes at
-# a position and reports the end that a crashed writer left unconfirmed.
+# a position and finds the end that a crashed writer left unconfirmed.
 # files: in memory
 
 load ../../lib/shell/common
@@ -111,7 +111,7 @@ store_unconfirmed() {
 }
 
 # bats test_tags=quick
-@test "the unconfirmed end of a crashed writer is reported and not printed" {
+@test "the unconfirmed end of a crashed writer is printed, but reported by libbk" {
 	open_writer -E 1 -W 1 -A 1 --digest dummy log
 	store a
 	id=${position%:*}
@@ -119,11 +119,10 @@ store_unconfirmed() {
 	[[ $output != *unconfirmed* ]]
 	stop writer KILL
 	store_unconfirmed "$id" 1
-	for options in log "$id" '-q -n 1 log' "--from $position log"; do
+	for options in log "$id" '-n 2 log' "--from $position log"; do
 		# shellcheck disable=SC2086 # options are split into words
-		run -75 --separate-stderr bk-read $options
-		[ "$output" = a ]
-		[[ $stderr = *"ledger $id is unconfirmed"*--recover ]]
+		run -0 bk-read $options
+		[ "$output" = $'a\nx' ]
 	done
 	run -3 --separate-stderr libbk_select read log 'last 1'
 	[ "$output" = a ]

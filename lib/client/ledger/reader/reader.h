@@ -55,6 +55,16 @@ int64_t bk_reader_last_stored(const struct bk_reader *r);
 /* Raise the LAC of an open ledger. The value must come from the ledger metadata
  * or from data with a valid digest. */
 void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
+/*
+ * Raise the LAC over the entries up to bk_reader_last_stored() that an ack quorum stores.
+ * The writer must be dead, because it could still abandon these entries or move them to
+ * other bookies. The call blocks, and fences nothing. The results include:
+ *
+ * - BK_OK: no later entry was acknowledged.
+ * - EUNDECIDED: the next entry may have been acknowledged, but too few bookies return it.
+ * - EVERSION: the copies prove nothing, because the ledger is not open or has changed.
+ */
+enum bk_status bk_reader_confirm_tail(struct bk_reader *r);
 bool bk_reader_closed(const struct bk_reader *r);
 /* Return whether the ledger is parked, and has no unconfirmed entry. If the note is
  * outdated, the LAC is beyond it. */

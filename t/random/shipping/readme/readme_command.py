@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from process import Failure, Process, attempt, hides_last_entries, step, wait_until
+from process import Failure, Process, attempt, has_end_in_doubt, step, wait_until
 from time_skip import SKIP_FILE
 
 README = Path(__file__).resolve().parents[4] / "README"
@@ -30,7 +30,7 @@ def readme_commands() -> list[list[str]]:
 def read_logs() -> dict[str, list[str]]:
     """Return the lines of each log that has any."""
     result = attempt("bk-read", "-J", "--match", "*")
-    if result.returncode not in (0, os.EX_NOINPUT) and not hides_last_entries(result):
+    if result.returncode not in (0, os.EX_NOINPUT) and not has_end_in_doubt(result):
         raise Failure(f"bk-read exited {result.returncode}: {result.stderr}")
     logs: dict[str, list[str]] = {}
     for entry in map(json.loads, result.stdout.splitlines()):
