@@ -33,10 +33,11 @@ may_be_selected(const struct selection *s, int64_t first, int64_t last)
 	    .keyring = s->walk->keyring,
 	    .sieve = s->run->sieve};
 	const struct context_span *due = &s->reading.context.due;
+	bool skips_all = s->o->last == 0 && s->resumed_at.kind == CURSOR_NONE;
 	struct trial t = {.s = s};
 	enum bk_status status;
 
-	if (first > last || s->o->last == 0)
+	if (first > last || skips_all)
 		return (false);
 	if (due->first < due->end || (!s->o->by_time && s->o->matcher == NULL))
 		return (true);

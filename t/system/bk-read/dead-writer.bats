@@ -57,7 +57,6 @@ has_printed() { [ "$(xargs <"$1.out")" = "$2" ]; }
 # bats test_tags=quick
 @test "every way of reading ends before the first entry that lacks an ack quorum" {
 	bk-add -m 'old one' app.web
-	bk-ledger index -q app.web
 	bk-add -m other app.db
 	open_writer -E 3 -W 3 -A 2
 	stop writer KILL
@@ -78,7 +77,7 @@ has_printed() { [ "$(xargs <"$1.out")" = "$2" ]; }
 	reads two --since @$((later + 90)) app.web
 	reads '' -q --since @$((later + 150)) --match 'app.*'
 	reads one --since @$later --until @$((later + 90)) app.web
-	reads 'old one one' --find one app.web
+	reads 'old one one' --find one --match 'app.*'
 	reads two --grep ^t -n 1 app.web
 	reads 'first one two' --grep ^one --context 1 app.web
 	reads 'old one first one' -c 3 --cursor cursor app.web
@@ -91,6 +90,19 @@ has_printed() { [ "$(xargs <"$1.out")" = "$2" ]; }
 	plant 5 five 1 2 3
 	admit_machine web 'read=app.*'
 	[ "$(on web bk-read -n 2 app.web)" = $'one\ntwo' ]
+}
+
+@test "an indexed search finds the last entries of a writer that claimed a parked ledger" {
+	seq 200000 | bk-add --reuse-ledger -E 3 -W 3 -A 2 app.web
+	[ -n "$(bk-ledger index -n app.web)" ]
+	bk-ledger index app.web
+	prints_nothing bk-ledger index -n app.web
+	open_writer --reuse-ledger -E 3 -W 3 -A 2
+	stop writer KILL
+	plant 200001 'last\s77' 1 3
+	reads '77 last 77' --find 77 --match 'app.*'
+	reads 'last 77' --find 77 -n 1 app.web
+	reads 2 --find 77 --tally app.web
 }
 
 @test "followers and cursors continue exactly after the next writer's recovery" {
@@ -124,6 +136,7 @@ has_printed() { [ "$(xargs <"$1.out")" = "$2" ]; }
 	doubts 'first one' --find one --context 1 app.web
 	doubts '' --since @$((later + 90)) --match 'app.*'
 	doubts 'first one' --cursor cursor app.web
+	doubts '' -n 0 --cursor cursor app.web
 	reads one --find one app.web
 	reads 'first one' --range 0:1 app.web
 	reads 'first one' --until @$((later + 90)) app.web
