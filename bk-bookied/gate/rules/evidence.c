@@ -44,7 +44,8 @@ limit_to_stored(struct bk_lac_config config, struct ledger_end *end)
 
 /* Ask every bookie, because a reader may have seen a value that only one has. */
 static enum bk_status
-ask_all(struct bk_lac_config config, struct ledger_end *end)
+ask_all(struct bk_lac_config config, struct ledger_end *end,
+    int64_t *last_stored)
 {
 	struct bk_quorum needed = config.quorum;
 	struct bk_lac_result found;
@@ -60,12 +61,35 @@ ask_all(struct bk_lac_config config, struct ledger_end *end)
 	status = bk_lac_query_wait(q, &found);
 	is_covered = bk_quorum_covered(&needed, bk_lac_query_responders(q));
 	bk_lac_query_free(q);
+	*last_stored = found.last_stored;
 	end->confirmed = MAX(end->confirmed, found.lac);
 	if (status == BK_OK)
 		end->possible = MAX(end->confirmed, found.last_stored);
 	if (status == BK_OK && end->confirmed > found.last_stored)
 		return (limit_to_stored(config, end));
 	return (is_covered ? BK_OK : BK_ENOTENOUGH);
+}
+
+/* Readers deliver the entries of a dead writer that an ack quorum stores, so a close must
+ * not drop them. An honest writer that gives up can ask for that, and is therefore not
+ * refused. Its close fails as in an outage, and leaves the ledger to a recovery. */
+static enum bk_status
+check_next_entry(struct check *k, const struct ledger_write *w)
+{
+	int64_t last = w->asked.last_entry, next = last + 1;
+	struct bk_reader *r;
+	enum bk_status status =
+	    bk_reader_open_saved(k->client, w->id, &w->stored, last, &r);
+
+	if (status == BK_OK)
+		status = bk_reader_find_tail(r, next, &last);
+	bk_reader_free(r);
+	if (last < next)
+		return (status == BK_EUNDECIDED ? BK_OK : status);
+	(void)snprintf(k->why, RULES_WHY,
+	    "ledger %" PRId64 " cannot end before its stored entry %" PRId64,
+	    w->id, next);
+	return (BK_ENOTENOUGH);
 }
 
 enum bk_status
@@ -84,6 +108,8 @@ rules_find_end(struct check *k, const struct ledger_write *w, bool fence,
 	struct bk_lac_result found;
 	struct bk_lac_query *q;
 	struct bk_parked note;
+	int64_t last_stored = -1;
+	bool drops_unconfirmed;
 
 	*end = (struct ledger_end){config.fragment->first_entry - 1,
 	    BK_ENTRY_ID_MAX};
@@ -98,13 +124,18 @@ rules_find_end(struct check *k, const struct ledger_write *w, bool fence,
 		return (BK_ENOMEM);
 	status = bk_lac_query_wait(q, &found);
 	end->confirmed = MAX(end->confirmed, found.lac);
-	status = status == BK_OK ? ask_all(config, end) : BK_ENOTENOUGH;
+	status = status == BK_OK ? ask_all(config, end, &last_stored) :
+				   BK_ENOTENOUGH;
 	bk_lac_query_free(q);
 	if (status == BK_ENOTENOUGH)
 		(void)snprintf(k->why, RULES_WHY,
 		    "too few bookies respond to check the end of ledger %" PRId64,
 		    w->id);
-	return (status);
+	drops_unconfirmed = w->asked.state == BK_LEDGER_CLOSED &&
+	    w->asked.last_entry >= end->confirmed &&
+	    w->asked.last_entry < last_stored;
+	return (status == BK_OK && drops_unconfirmed ? check_next_entry(k, w) :
+						       status);
 }
 
 struct measurement {

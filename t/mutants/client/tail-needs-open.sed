@@ -3,4 +3,4 @@
 # test: t/unit/client/ledger/reader_tail.c
 # case: copies do not count in a ledger that is in recovery
 # expect: only safe entries are confirmed
-s/if (r->meta.state != BK_LEDGER_OPEN)/if (false)/
+s/if (may_have_recovered_copies(r))/if (false \&\& may_have_recovered_copies(r))/

@@ -162,6 +162,25 @@ has_printed() { [ "$(xargs <"$1.out")" = "$2" ]; }
 	reads 'first one' app.web
 }
 
+# close_at ENTRY: prints the gate's response if the machine web closes the ledger there.
+close_at() {
+	printf 'load %s\nfield state 3\nfield last %s\nset %s .\n' "$id" "$1" "$id" |
+	    raw-client "bk://$gates" "$dir/web.key" "$dir/client.peers"
+}
+
+# bats test_tags=quick
+@test "a key that may only append cannot drop the entries that were printed" {
+	admit_machine web
+	open_writer -E 3 -W 3 -A 2
+	stop writer KILL
+	plant 1 one 1 2
+	plant 2 two 3
+	reads 'first one' app.web
+	[[ $(close_at 0) = ENOTENOUGH* ]]
+	[[ $(close_at 1) = OK* ]]
+	reads 'first one' app.web
+}
+
 # stores_all BOOKIE: the bookie has the last line of the next case.
 stores_all() {
 	bk-read "${seal[@]}" --unconfirmed --bookie "$(bookie "$1")" -n 1 app.web 2>/dev/null |

@@ -55,15 +55,14 @@ int64_t bk_reader_last_stored(const struct bk_reader *r);
 /* Raise the LAC of an open ledger. The value must come from the ledger metadata
  * or from data with a valid digest. */
 void bk_reader_raise_lac(struct bk_reader *r, int64_t lac);
-/*
- * Raise the LAC over the entries up to bk_reader_last_stored() that an ack quorum stores.
- * The writer must be dead, because it could still abandon these entries or move them to
- * other bookies. The call blocks, and fences nothing. The results include:
- *
- * - BK_OK: no later entry was acknowledged.
- * - EUNDECIDED: the next entry may have been acknowledged, but too few bookies return it.
- * - EVERSION: the copies prove nothing, because the ledger is not open or has changed.
- */
+/* Set *last to the end of the consecutive entries after the LAC, up to `limit`, that an ack
+ * quorum stores. Return EUNDECIDED if the next entry may have been acknowledged, but too
+ * few bookies return it. The ledger must not be closed. The call blocks, and fences nothing. */
+enum bk_status bk_reader_find_tail(const struct bk_reader *r, int64_t limit,
+    int64_t *last);
+/* Raise the LAC over those entries, up to bk_reader_last_stored(). The writer must be dead,
+ * because it could still abandon them or move them to other bookies. Return EVERSION if the
+ * copies prove nothing, because the ledger is in recovery or has changed. */
 enum bk_status bk_reader_confirm_tail(struct bk_reader *r);
 bool bk_reader_closed(const struct bk_reader *r);
 /* Return whether the ledger is parked, and has no unconfirmed entry. If the note is

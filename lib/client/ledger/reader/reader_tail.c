@@ -5,7 +5,7 @@
  * it that the others are fewer than the ack quorum. It therefore keeps consecutive entries
  * that an ack quorum stores. That holds only for copies that the writer has made, because
  * a recovery may copy an entry that a concurrent recovery has already found absent. So the
- * copies count only if the ledger is still open, and unchanged, after they were read.
+ * copies count only if the metadata still rules that out after they were read.
  */
 #include "client/ledger/reader/reader_impl.h"
 #include "client/ledger/reader/replica_scan.h"
@@ -13,13 +13,13 @@
 #include <assert.h>
 
 struct census {
-	struct bk_reader *reader;
+	const struct bk_reader *reader;
+	int64_t limit; /* the last entry to examine */
 	struct bk_event ready;
 	/* The ensemble positions whose latest result was a copy. */
 	uint64_t suppliers;
 	struct member {
-		const struct bk_reader *reader;
-		struct bk_event *ready;
+		struct census *census;
 		int position;
 		struct bk_scan *scan;
 	} members[BK_ENSEMBLE_MAX];
@@ -35,8 +35,8 @@ predict(void *arg, int64_t from)
 {
 	const struct member *m = arg;
 
-	return (bk_quorum_first_on(&m->reader->quorum, m->position, from,
-	    m->reader->last_stored));
+	return (bk_quorum_first_on(&m->census->reader->quorum, m->position,
+	    from, m->census->limit));
 }
 
 static void
@@ -44,7 +44,7 @@ on_ready(void *arg)
 {
 	const struct member *m = arg;
 
-	bk_event_signal(m->ready);
+	bk_event_signal(&m->census->ready);
 }
 
 static enum bk_status
@@ -60,14 +60,13 @@ start_scans(struct census *c)
 		    .ledger_id = r->ledger_id,
 		    .digester = &r->digester,
 		    .bookie = f->bookies[i],
-		    .last = r->last_stored,
+		    .last = c->limit,
 		    .entry_size = r->entry_size,
 		    .predict = predict,
 		    .ready = on_ready,
 		    .arg = &c->members[i]};
 
-		c->members[i] =
-		    (struct member){r, &c->ready, i, bk_scan_new(&config)};
+		c->members[i] = (struct member){c, i, bk_scan_new(&config)};
 		if (c->members[i].scan == NULL)
 			return (BK_ENOMEM);
 	}
@@ -133,14 +132,14 @@ judge_entry(struct census *c, int64_t entry)
 	return (status);
 }
 
-/* Advance *last over the entries that an ack quorum stores. */
-static enum bk_status
-count_copies(struct bk_reader *r, int64_t *last)
+enum bk_status
+bk_reader_find_tail(const struct bk_reader *r, int64_t limit, int64_t *last)
 {
-	struct census c = {.reader = r};
+	struct census c = {.reader = r, .limit = limit};
 	enum bk_status status = start_scans(&c);
 
-	while (status == BK_OK && *last < r->last_stored &&
+	*last = r->lac;
+	while (status == BK_OK && *last < limit &&
 	    (status = judge_entry(&c, *last + 1)) == BK_OK)
 		++*last;
 	for (int i = 0; i < BK_ENSEMBLE_MAX; i++)
@@ -148,17 +147,25 @@ count_copies(struct bk_reader *r, int64_t *last)
 	return (status == BK_ENOENTRY ? BK_OK : status);
 }
 
+/* If each entry has a single replica, a recovery has nowhere to copy it from. */
+static bool
+may_have_recovered_copies(const struct bk_reader *r)
+{
+	return (r->meta.state != BK_LEDGER_OPEN && r->quorum.write_quorum > 1);
+}
+
 enum bk_status
 bk_reader_confirm_tail(struct bk_reader *r)
 {
 	const struct bk_tree *tree = r->c->tree;
 	int32_t version = r->version;
-	int64_t last = r->lac;
+	int64_t last;
 	enum bk_status found, status;
 
-	if (r->meta.state != BK_LEDGER_OPEN)
+	if (may_have_recovered_copies(r))
 		return (BK_EVERSION);
-	if ((found = count_copies(r, &last)) != BK_OK && found != BK_EUNDECIDED)
+	found = bk_reader_find_tail(r, r->last_stored, &last);
+	if (found != BK_OK && found != BK_EUNDECIDED)
 		return (found);
 	/* Our ZooKeeper server may lag, and not yet show that a recovery has begun. */
 	bk_meta_sync(tree->meta, tree->root, bk_meta_ignore, NULL);

@@ -141,6 +141,13 @@ test_recovery(void)
 	edit_ledger(&w, begin_recovery);
 	is_int(bk_reader_refresh(reader), BK_OK, "the reader sees the state");
 	expect(BK_EVERSION, -1);
+
+	tap_case("a single replica counts even during a recovery");
+	create_ledger(2, 2, 1, 1);
+	crash_after(LAST);
+	edit_ledger(&w, begin_recovery);
+	is_int(bk_reader_refresh(reader), BK_OK, "the reader sees the state");
+	expect(BK_OK, LAST);
 }
 
 int
