@@ -125,8 +125,10 @@ on_result(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 		deliver(c, r.call, status, *reply);
 	if (is_batched(c, r.call) && --c->gate->nwrites == 0)
 		release_writers(c->gate);
-	if (c->is_limited && !c->is_closed)
+	if (c->is_limited && !c->is_closed) {
+		growth_settle(&c->session->account->growth, c->claim, status);
 		bk_event_complete(&c->step, BK_OK);
+	}
 	c->ncalls--;
 	gate_client_update(c);
 }
@@ -228,6 +230,9 @@ try_call(struct gate_client *c)
 		f.call->guest = c->session->id;
 		status = check(c, f.call, why);
 	}
+	if (status == BK_OK && !c->is_closed)
+		status = growth_claim(&c->session->account->growth, &c->tree,
+		    &c->peer, f.call, &c->claim, why);
 	if (status == BK_OK && !c->is_closed)
 		await_turn(c, f.call);
 	if (status == BK_OK && !c->is_closed) {

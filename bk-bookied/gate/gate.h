@@ -8,13 +8,14 @@
  *
  * main.c runs the daemon, store.c opens the store, client.c handles connections, and calls.c
  * passes their calls to the store. sessions.c keeps the sessions and each key's use of
- * resources, and link.c connects them to ZooKeeper.
+ * resources, link.c connects them to ZooKeeper, and revocation.c ends those of revoked keys.
  */
 #ifndef GATE_H
 #define GATE_H
 
 #include "bk-bookied/gate/options.h"
 #include "bk-bookied/gate/report.h"
+#include "bk-bookied/gate/rules/growth.h"
 #include "bk-bookied/gate/rules/rules.h"
 #include "env/fiber.h"
 #include "meta/gate/gate_wire.h"
@@ -32,6 +33,8 @@ struct gate_account {
 	LIST_HEAD(, gate_session) sessions;
 	size_t nsessions, nwatches;
 	size_t buffered; /* Bytes of requests, responses and cached names. */
+	struct growth
+	    growth; /* The account outlives its sessions until this refills. */
 };
 
 struct gate_session {
@@ -72,10 +75,11 @@ struct gate_client {
 	struct rules_peer *rules;
 	/* Prepares the WELCOME, or runs one call of a limited client. */
 	struct bk_fiber *fiber;
-	bool is_busy;         /* That fiber has not finished. */
-	struct bk_buf frame;  /* The frame of that call. */
-	struct bk_event step; /* What that fiber waits for. */
-	bool is_stale;        /* A premise of the call no longer held. */
+	bool is_busy;              /* That fiber has not finished. */
+	struct bk_buf frame;       /* The frame of that call. */
+	struct growth_claim claim; /* What that call is charged. */
+	struct bk_event step;      /* What that fiber waits for. */
+	bool is_stale;             /* A premise of the call no longer held. */
 	TAILQ_ENTRY(gate_client) next_writer;
 	/* Calls in the store. They keep this struct allocated. */
 	size_t ncalls;
@@ -107,6 +111,10 @@ struct gate {
 	 * for those to commit. */
 	size_t nwrites;
 	TAILQ_HEAD(, gate_client) writers;
+	/* The fiber of revocation.c, and what wakes it. */
+	struct bk_fiber *revoker;
+	struct bk_trust_watch keys_watch;
+	struct bk_event keys_changed;
 
 	/* Metrics. */
 	size_t nsessions, nwatches;
@@ -133,6 +141,13 @@ enum bk_status gate_link_open(struct gate_client *c);
 enum bk_status gate_link_reserve(struct gate_session *s, size_t bytes);
 /* Close the session's link, if it has one. */
 void gate_link_close(struct gate_session *s);
+
+/* Functions in revocation.c. */
+
+/* Call this after gate_clients_init(). Return 0, or -1 when out of memory. */
+int gate_revocations_start(struct gate *gate);
+void gate_revocations_stop(struct gate *gate);
+bool gate_is_revoked(const struct gate *gate, const uint8_t key[BK_PUBLIC_KEY]);
 
 /* Functions in client.c. */
 
@@ -180,6 +195,8 @@ void gate_session_end(struct gate_session *s);
 void gate_sessions_tick(struct gate *gate);
 /* End all sessions if the gate's own session has changed. */
 void gate_sessions_check_host(struct gate *gate);
+/* End the sessions of revoked keys that this gate has a record of. */
+void gate_sessions_end_revoked(struct gate *gate);
 /* Free all sessions, after the store is closed. */
 void gate_sessions_free(struct gate *gate);
 

@@ -10,6 +10,7 @@
  * data of the fence is therefore an upper bound of that total.
  */
 #include "bk-bookied/gate/gate.h"
+#include "meta/gate/gate_owner.h"
 #include "meta/ledger/tree.h"
 #include "meta/zk/zk_limits.h"
 
@@ -153,6 +154,28 @@ resume(struct gate_client *c, struct bk_node_stat *stat)
 	return (status);
 }
 
+/* Create the fence of a new session, and for a limited key also the node of its owner. */
+static enum bk_status
+create_nodes(struct gate_client *c)
+{
+	const struct gate_session *s = c->session;
+	struct bk_gate_owner owner = {.session = s->zk.session};
+	char fence[BK_ZK_FENCE_SIZE], path[BK_PATH_MAX + 1];
+	const struct bk_meta_op ops[] = {{.kind = BK_OP_CREATE,
+					     .path = fence,
+					     .node = BK_NODE_EPHEMERAL},
+	    {.kind = BK_OP_CREATE,
+		.path = path,
+		.data = {s->zk.password, sizeof(s->zk.password)},
+		.node = BK_NODE_EPHEMERAL}};
+	size_t failed;
+
+	name_fence(s->zk.session, fence);
+	memcpy(owner.key, s->account->key, sizeof(owner.key));
+	bk_gate_owner_path(&c->tree, &owner, path);
+	return (bk_node_multi(s->link, ops, c->is_limited ? 2 : 1, &failed));
+}
+
 /* Start a session in place of `expired`, which may be 0. A deposed leader may report a live
  * session as expired, so this also removes the old session's fence. */
 static enum bk_status
@@ -169,9 +192,7 @@ begin(struct gate_client *c, uint64_t expired)
 		status = bk_node_remove(c->tree.meta, path, BK_ANY_VERSION);
 	if (status != BK_OK && status != BK_ENONODE)
 		return (status);
-	name_fence(c->session->zk.session, path);
-	return (bk_node_create(c->tree.meta, path, (struct bk_bytes){0},
-	    BK_NODE_EPHEMERAL, NULL));
+	return (create_nodes(c));
 }
 
 enum bk_status

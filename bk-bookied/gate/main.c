@@ -197,6 +197,7 @@ serve(struct daemon *d)
 	    (d->tick = bk_timer_new(loop, on_tick, d)) == NULL ||
 	    gate_sessions_init(gate) == -1 ||
 	    gate_clients_init(gate, trust) == -1 ||
+	    gate_revocations_start(gate) == -1 ||
 	    bk_conn_set_listen(&gate->conns, &d->sockets) == -1)
 		return (fail(EX_OSERR, strerror(errno)));
 	d->watchdog = bk_watchdog_new(loop);
@@ -207,6 +208,7 @@ serve(struct daemon *d)
 static void
 finish(struct daemon *d)
 {
+	gate_revocations_stop(&d->gate);
 	gate_clients_close(&d->gate);
 	bk_conn_set_fini(&d->gate.conns);
 	bk_admission_stop(d->admission);

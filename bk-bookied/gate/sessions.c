@@ -165,12 +165,13 @@ visit(struct gate *gate, void (*fn)(struct gate_session *s))
 }
 
 static void
-free_unused_accounts(struct gate *gate)
+free_unused_accounts(struct gate *gate, bool is_closing)
 {
 	struct gate_account *a, *next;
 
 	LIST_FOREACH_SAFE(a, &gate->accounts, next, next) {
-		if (LIST_EMPTY(&a->sessions)) {
+		if (LIST_EMPTY(&a->sessions) &&
+		    (is_closing || growth_is_refilled(&a->growth))) {
 			LIST_REMOVE(a, next);
 			free(a);
 		}
@@ -182,6 +183,19 @@ end_if_live(struct gate_session *s)
 {
 	if (s->state == SESSION_LIVE)
 		gate_session_end(s);
+}
+
+static void
+end_if_revoked(struct gate_session *s)
+{
+	if (gate_is_revoked(s->gate, s->account->key))
+		end_if_live(s);
+}
+
+void
+gate_sessions_end_revoked(struct gate *gate)
+{
+	visit(gate, end_if_revoked);
 }
 
 void
@@ -234,12 +248,12 @@ gate_sessions_tick(struct gate *gate)
 {
 	gate_sessions_check_host(gate);
 	visit(gate, age);
-	free_unused_accounts(gate);
+	free_unused_accounts(gate, false);
 }
 
 void
 gate_sessions_free(struct gate *gate)
 {
 	visit(gate, forget);
-	free_unused_accounts(gate);
+	free_unused_accounts(gate, true);
 }

@@ -76,8 +76,9 @@ bk_gate_deliver_events(struct meta_gate *m)
 static void
 log_refusal(struct meta_gate *m, enum bk_status status, const char *why)
 {
+	bool is_temporary = status == BK_ENOTENOUGH || status == BK_ESTORE;
 	enum bk_severity severity =
-	    status == BK_ENOTENOUGH ? BK_LOG_WARNING : BK_LOG_ERROR;
+	    is_temporary ? BK_LOG_WARNING : BK_LOG_ERROR;
 	int64_t now = bk_clock_now();
 
 	if (now < m->refusal_due &&

@@ -1,0 +1,54 @@
+/* gate_owner.c - names and lists the nodes of sessions' owners. */
+#include "meta/gate/gate_owner.h"
+
+#include "meta/zk/zk_link.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define KEY_DIGITS (2 * (size_t)BK_PUBLIC_KEY)
+
+void
+bk_gate_owner_path(const struct bk_tree *t, const struct bk_gate_owner *o,
+    char path[BK_PATH_MAX + 1])
+{
+	char key[KEY_DIGITS + 1];
+
+	bk_tree_path(t, path, BK_ZK_FENCE "%" PRIx64 "-%s", o->session,
+	    sodium_bin2hex(key, sizeof(key), o->key, sizeof(o->key)));
+}
+
+static bool
+parse(const char *text, struct bk_gate_owner *o)
+{
+	char *rest;
+
+	o->session = strtoull(text, &rest, 16);
+	return (*rest == '-' && strlen(rest + 1) == KEY_DIGITS &&
+	    sodium_hex2bin(o->key, sizeof(o->key), rest + 1, KEY_DIGITS, NULL,
+		NULL, NULL) == 0);
+}
+
+enum bk_status
+bk_gate_owners_each(const struct bk_tree *t, bk_gate_owner_fn *fn, void *arg)
+{
+	char prefix[BK_PATH_MAX + 1];
+	struct bk_gate_owner owner;
+	enum bk_status status;
+	struct bk_node top;
+	size_t len;
+
+	bk_tree_path(t, prefix, BK_ZK_FENCE);
+	len = strlen(prefix + 1);
+	/* Another gate may have begun a session that this server has not applied yet. */
+	bk_meta_sync(t->meta, "/", bk_meta_ignore, NULL);
+	status = bk_node_children(t->meta, "/", BK_NO_WATCH, &top);
+	for (size_t i = 0; status == BK_OK && i < top.nchildren; i++)
+		if (strncmp(top.children[i], prefix + 1, len) == 0 &&
+		    parse(top.children[i] + len, &owner))
+			status = fn(arg, &owner);
+	bk_node_fini(&top);
+	return (status);
+}
