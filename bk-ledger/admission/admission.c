@@ -5,6 +5,7 @@
 #include "base/log/log.h"
 #include "config/opt/common.h"
 #include "meta/bookie/registry.h"
+#include "meta/gate/gate_owner.h"
 #include "meta/hub/hub_tree.h"
 
 #include <errno.h>
@@ -85,7 +86,9 @@ admission_update(const struct bk_tree *t, bk_admitted_edit *edit, void *arg,
 static enum bk_status
 merge(void *saved, struct bk_admitted *l)
 {
-	return (bk_admitted_merge(l, saved));
+	enum bk_status status = bk_admitted_narrow(l, saved, NULL, NULL);
+
+	return (status == BK_OK ? bk_admitted_merge(l, saved) : status);
 }
 
 static void
@@ -196,8 +199,27 @@ check_lost_hub(const struct bk_tree *t, struct bk_buf *missing)
 }
 
 static enum bk_status
-find_missing(const struct bk_tree *t, int32_t version, bool also_absent,
+find_revoked(void *list, const struct bk_gate_owner *owner)
+{
+	return (bk_admitted_is_revoked(list, owner->key) ? BK_EEXIST : BK_OK);
+}
+
+/* With ZooKeeper, a gate ends the sessions of a revoked key after it has confirmed. */
+static enum bk_status
+check_sessions(const struct bk_tree *t, struct bk_admitted l,
     struct bk_buf *missing)
+{
+	enum bk_status status = bk_gate_owners_each(t, find_revoked, &l);
+
+	return (status == BK_EEXIST ?
+		add_missing(missing,
+		    "a gate that has yet to end the key's sessions") :
+		status);
+}
+
+static enum bk_status
+find_missing(const struct bk_tree *t, const struct bk_admitted *l,
+    bool also_absent, struct bk_buf *missing)
 {
 	struct bk_node daemons, bookies = {0};
 	enum bk_status status = bk_tree_list(t, BK_ADMITTED_PATH, &daemons);
@@ -205,7 +227,8 @@ find_missing(const struct bk_tree *t, int32_t version, bool also_absent,
 
 	bk_buf_consume(missing, bk_buf_len(missing));
 	for (size_t i = 0; status == BK_OK && i < daemons.nchildren; i++)
-		status = check_daemon(t, daemons.children[i], version, missing);
+		status =
+		    check_daemon(t, daemons.children[i], l->version, missing);
 	if (status == BK_OK && also_absent &&
 	    (status = bk_cookie_list(t, &bookies)) == BK_ENONODE)
 		status = BK_OK;
@@ -217,20 +240,22 @@ find_missing(const struct bk_tree *t, int32_t version, bool also_absent,
 	}
 	if (status == BK_OK && also_absent)
 		status = check_lost_hub(t, missing);
+	if (status == BK_OK && also_absent)
+		status = check_sessions(t, *l, missing);
 	bk_node_fini(&daemons);
 	bk_node_fini(&bookies);
 	return (status);
 }
 
 enum bk_status
-admission_await(const struct bk_tree *t, int32_t version, bool also_absent,
-    int64_t ns, struct bk_buf *missing)
+admission_await(const struct bk_tree *t, const struct bk_admitted *l,
+    bool also_absent, int64_t ns, struct bk_buf *missing)
 {
 	int64_t deadline = bk_meta_now(t->meta) + ns;
 	enum bk_status status;
 
 	do
-		status = find_missing(t, version, also_absent, missing);
+		status = find_missing(t, l, also_absent, missing);
 	while (status == BK_OK && bk_buf_len(missing) > 0 &&
 	    bk_meta_now(t->meta) < deadline &&
 	    (status = bk_node_pause(t->meta, POLL_INTERVAL)) == BK_OK);

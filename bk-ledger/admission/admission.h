@@ -11,14 +11,17 @@ void admission_require_name(const char *name);
 enum bk_status admission_update(const struct bk_tree *t, bk_admitted_edit *edit,
     void *arg, struct bk_admitted *l);
 /* Merge the list of a dump or backup into the stored one, and log whom that admits. A
- * revoked key stays revoked, and an admitted machine keeps its keys and rights. */
+ * revoked key stays revoked. An admitted machine keeps its keys, and the rights that both
+ * lists give it. */
 enum bk_status admission_restore(const struct bk_tree *t,
     struct bk_bytes saved);
 
 /* Wait at most `ns` until the daemons enforce this version of the list, and append the
  * names of those that do not to `missing`. A bookie or hub that does not follow the list,
- * for example because it is cut off, counts only with `also_absent`. */
-enum bk_status admission_await(const struct bk_tree *t, int32_t version,
-    bool also_absent, int64_t ns, struct bk_buf *missing);
+ * for example because it is cut off, counts only with `also_absent`. So does a session of a
+ * revoked key. */
+enum bk_status admission_await(const struct bk_tree *t,
+    const struct bk_admitted *l, bool also_absent, int64_t ns,
+    struct bk_buf *missing);
 
 #endif

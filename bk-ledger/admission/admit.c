@@ -1,5 +1,6 @@
 /* admit.c - "bk-ledger admit": admits a machine's key, sets its rights, or lists the machines. */
 #include "bk-ledger/admission/admission.h"
+#include "bk-ledger/admission/owned_logs.h"
 #include "bk-ledger/common/command.h"
 #include "bk-ledger/common/connection.h"
 
@@ -19,7 +20,7 @@
 #define FIRST_PAUSE (500 * BK_MS)
 
 static struct {
-	bool only_rights;
+	bool only_rights, force;
 	const char *test;
 } opt;
 
@@ -29,6 +30,7 @@ struct request {
 	uint8_t key[BK_PUBLIC_KEY];
 	char rights[BK_ADMITTED_RIGHTS_MAX + 1];
 	bool has_rights;
+	bool has_reported_logs;
 	int refusal; /* The exit status of a refusal, which has been logged. */
 };
 
@@ -131,6 +133,28 @@ check_revoked_names(struct request *r, const struct bk_admitted *l)
 	return (status);
 }
 
+/* A conflict makes the caller edit the list again, but the logs are reported only once. */
+static enum bk_status
+check_owned_logs(struct request *r, const struct bk_admitted *l)
+{
+	enum bk_status status;
+	bool is_contested;
+
+	if (r->has_reported_logs)
+		return (BK_OK);
+	if ((status = owned_logs_report(r->client, l, r->name,
+		 &is_contested)) != BK_OK)
+		return (status);
+	r->has_reported_logs = true;
+	if (!is_contested || opt.force)
+		return (BK_OK);
+	bk_log(BK_LOG_ERROR,
+	    "%s: it could read and append to logs of other machines; choose another name, or use --force",
+	    r->name);
+	r->refusal = EX_CANTCREAT;
+	return (BK_EINVAL);
+}
+
 static enum bk_status
 edit(void *arg, struct bk_admitted *l)
 {
@@ -147,7 +171,9 @@ edit(void *arg, struct bk_admitted *l)
 	}
 	if (r->refusal != EX_OK)
 		return (BK_EINVAL);
-	if (newest == NULL && (status = check_revoked_names(r, l)) != BK_OK)
+	if (newest == NULL &&
+	    ((status = check_revoked_names(r, l)) != BK_OK ||
+		(status = check_owned_logs(r, l)) != BK_OK))
 		return (status);
 	if (!r->has_rights)
 		(void)strlcpy(r->rights,
@@ -170,7 +196,6 @@ admit(struct bk_runtime *s, struct request *r)
 	struct bk_buf missing = {0};
 	enum bk_status status;
 	struct bk_admitted l;
-	int32_t version;
 
 	if (strcmp(s->meta->kind, "zookeeper") == 0) {
 		bk_log(BK_LOG_ERROR,
@@ -179,21 +204,22 @@ admit(struct bk_runtime *s, struct request *r)
 	}
 	r->client = &s->client;
 	status = admission_update(&s->tree, edit, r, &l);
-	version = l.version;
-	bk_admitted_fini(&l);
-	if (r->refusal != EX_OK)
-		return (r->refusal);
-	if (status != BK_OK)
-		return (bk_runtime_fail(status, "the list of admitted keys"));
-	if (version == 0)
+	if (status != BK_OK) {
+		bk_admitted_fini(&l);
+		return (r->refusal != EX_OK ?
+			r->refusal :
+			bk_runtime_fail(status, "the list of admitted keys"));
+	}
+	if (l.version == 0)
 		(void)bk_node_pause(s->meta, FIRST_PAUSE);
-	if (admission_await(&s->tree, version, false, CONFIRM_LIMIT,
-		&missing) == BK_OK &&
+	if (admission_await(&s->tree, &l, false, CONFIRM_LIMIT, &missing) ==
+		BK_OK &&
 	    bk_buf_len(&missing) > 0)
 		bk_log(BK_LOG_WARNING,
 		    "%s: the change is stored, but is not yet confirmed by %.*s",
 		    r->name, (int)bk_buf_len(&missing), bk_buf_head(&missing));
 	bk_buf_fini(&missing);
+	bk_admitted_fini(&l);
 	(void)printf("%s\t%s\n", r->name, r->rights);
 	return (EX_OK);
 }
@@ -244,6 +270,8 @@ command_admit(int argc, char **argv)
 {
 	static const char *const examples[] = {"bk-ledger admit", NULL};
 	struct bk_opt opts[] = {
+	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
+		.help = "admit a name that owns other machines' logs"},
 	    {0, "rights", BK_OPT_FLAG, .value = &opt.only_rights,
 		.help = "take no KEY, and only replace the rights"},
 	    {0, "test", BK_OPT_TEXT, .value = &opt.test, .arg = "NAME",

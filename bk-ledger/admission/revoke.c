@@ -26,11 +26,12 @@ has_revocation(const struct bk_admitted *l, const char *name)
 }
 
 static int
-await_daemons(struct bk_runtime *s, const char *name, int32_t version)
+await_daemons(struct bk_runtime *s, const char *name,
+    const struct bk_admitted *l)
 {
 	struct bk_buf missing = {0};
 	enum bk_status status =
-	    admission_await(&s->tree, version, true, CONFIRM_LIMIT, &missing);
+	    admission_await(&s->tree, l, true, CONFIRM_LIMIT, &missing);
 	bool is_confirmed = status == BK_OK && bk_buf_len(&missing) == 0;
 
 	if (status != BK_OK)
@@ -68,7 +69,7 @@ command_revoke(int argc, char **argv)
 	if ((status = admission_update(&s->tree, edit, argv[i], &l)) != BK_OK)
 		code = bk_runtime_fail(status, "the list of admitted keys");
 	else if (has_revocation(&l, argv[i]))
-		code = await_daemons(s, argv[i], l.version);
+		code = await_daemons(s, argv[i], &l);
 	else
 		bk_log(BK_LOG_ERROR, "%s: no such machine is admitted",
 		    argv[i]);

@@ -16,6 +16,8 @@
 /* A gate uses its list only for this long after that response. Its session lasts longer,
  * so "revoke" sees every gate that accepts admitted keys. */
 #define GATE_USES_FOR (6 * BK_SECOND)
+/* The creation time of a list whose narrowed rights are not stored yet. No node has it. */
+#define NOT_STORED (-1)
 
 struct bk_admission {
 	struct bk_tree tree;
@@ -184,7 +186,10 @@ enforce(struct bk_admission *a)
 	a->peers = peers;
 	a->npeers = n;
 	bk_trust_source_changed(a->trust);
-	if (*a->file != '\0' && bk_admitted_save(a->file, &a->list) == -1)
+	/* In this order, a crash cannot make an old copy pass for a recent one. */
+	if (*a->file != '\0' &&
+	    (bk_admitted_save(a->file, &a->list) == -1 ||
+		bk_admitted_save_origin(a->file, &a->list) == -1))
 		bk_log(BK_LOG_WARNING, "%s: cannot save the admitted keys: %s",
 		    a->file, strerror(errno));
 	return (BK_OK);
@@ -247,6 +252,40 @@ confirm(struct bk_admission *a)
 	return (status);
 }
 
+/* Return whether the stored list may be a restored one, instead of a later version of the
+ * daemon's. A copy of unknown origin is no evidence of that. */
+static bool
+may_be_restored(const struct bk_admission *a, const struct bk_admitted *stored)
+{
+	return (a->list.created_ms != 0 &&
+	    (stored->created_ms != a->list.created_ms ||
+		stored->version <= a->list.version));
+}
+
+static void
+on_narrowed(void *arg, const struct bk_admitted_key *k)
+{
+	struct bk_admitted *stored = arg;
+
+	stored->created_ms = NOT_STORED;
+	bk_log(BK_LOG_NOTICE,
+	    "reduces the rights of %s to '%s', because the restored metadata gives it more than this server's saved list",
+	    k->name, k->rights);
+}
+
+/* Reduce both lists to their common rights. The daemon's own list is included, because it may
+ * supply a machine's newer key. */
+static enum bk_status
+narrow_restored(struct bk_admission *a, struct bk_admitted *stored)
+{
+	enum bk_status status =
+	    bk_admitted_narrow(&a->list, stored, NULL, NULL);
+
+	return (status == BK_OK ?
+		bk_admitted_narrow(stored, &a->list, on_narrowed, stored) :
+		status);
+}
+
 /* Only a revocation removes a key, so a store that lacks a known key has gone back in time.
  * Bookies and hubs may be on any machine, and therefore restore only revocations. */
 static enum bk_status
@@ -254,6 +293,9 @@ add_known(void *arg, struct bk_admitted *stored)
 {
 	const struct bk_admission *a = arg;
 
+	if (a->list.created_ms == NOT_STORED &&
+	    bk_admitted_narrow(stored, &a->list, NULL, NULL) != BK_OK)
+		return (BK_ENOMEM);
 	return (a->is_gate ? bk_admitted_merge(stored, &a->list) :
 			     bk_admitted_take_revocations(stored, &a->list));
 }
@@ -264,9 +306,18 @@ static enum bk_status
 adopt(struct bk_admission *a)
 {
 	struct bk_admitted fresh;
-	enum bk_status status = bk_admitted_read(&a->tree, &fresh);
-	size_t nrevoked = fresh.nrevoked, nkeys;
+	enum bk_status status;
+	size_t nrevoked, nkeys;
 
+	/* The list on a ZooKeeper server that lags would look like a restored one. */
+	bk_meta_sync(a->tree.meta, a->tree.root, bk_meta_ignore, NULL);
+	status = bk_admitted_read(&a->tree, &fresh);
+	nrevoked = fresh.nrevoked;
+	if (status == BK_OK && may_be_restored(a, &fresh))
+		status = narrow_restored(a, &fresh);
+	/* A daemon that finds no list must still recognize one that is restored later. */
+	if (status == BK_ENONODE)
+		fresh.created_ms = NOT_STORED;
 	if (status == BK_OK || status == BK_ENONODE)
 		status = bk_admitted_take_revocations(&fresh, &a->list);
 	nkeys = fresh.nkeys;
@@ -284,7 +335,8 @@ adopt(struct bk_admission *a)
 	note_checked(a);
 	if ((status = enforce(a)) != BK_OK)
 		return (status);
-	if (a->list.nrevoked > nrevoked || a->list.nkeys > nkeys) {
+	if (a->list.nrevoked > nrevoked || a->list.nkeys > nkeys ||
+	    a->list.created_ms == NOT_STORED) {
 		status = bk_admitted_update(&a->tree, add_known, a, &fresh);
 		bk_admitted_fini(&fresh);
 	}
@@ -387,6 +439,7 @@ load_files(struct bk_admission *a, const char *dir)
 	if (dir != NULL) {
 		(void)snprintf(a->file, sizeof(a->file), "%s/admitted", dir);
 		(void)bk_admitted_load(a->file, &a->list);
+		bk_admitted_load_origin(a->file, &a->list);
 	}
 	if (bk_revoked_file(bk_trust_file(a->trust), path) &&
 	    bk_admitted_load(path, &recorded) == BK_OK) {

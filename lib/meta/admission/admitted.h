@@ -31,7 +31,9 @@ struct bk_admitted {
 	struct bk_admitted_key *keys;    /* In the order of admission. */
 	struct bk_admitted_key *revoked; /* Sorted by key. */
 	size_t nkeys, nrevoked;
-	int32_t version; /* The version of the node from which it was read. */
+	/* The version and the creation time of the node from which it was read, or 0. */
+	int32_t version;
+	int64_t created_ms;
 };
 
 /* Free the list's contents, and leave it empty. */
@@ -69,6 +71,13 @@ enum bk_status bk_admitted_take_revocations(struct bk_admitted *l,
 enum bk_status bk_admitted_merge(struct bk_admitted *l,
     const struct bk_admitted *saved);
 
+/* Leave each machine of l only the rights that `other` gives it too, if that lists it. Of
+ * two patterns, the narrower remains, or neither. `narrowed` may be NULL, and otherwise gets
+ * each key that has changed. This is in common_rights.c. */
+typedef void bk_admitted_narrowed(void *arg, const struct bk_admitted_key *k);
+enum bk_status bk_admitted_narrow(struct bk_admitted *l,
+    const struct bk_admitted *other, bk_admitted_narrowed *narrowed, void *arg);
+
 /* The functions below are in admitted_store.c. */
 
 /* Read the list, blocking. A missing node gives BK_ENONODE and an empty list. */
@@ -84,6 +93,10 @@ enum bk_status bk_admitted_update(const struct bk_tree *t,
 enum bk_status bk_admitted_load(const char *path, struct bk_admitted *l);
 /* Replace the file atomically and durably. Returns 0, or -1 with errno. */
 int bk_admitted_save(const char *path, const struct bk_admitted *l);
+/* Read or write l's version and creation time, in a file beside its copy `path`. Without
+ * that file, the load leaves l unchanged. The save returns 0, or -1 with errno. */
+void bk_admitted_load_origin(const char *path, struct bk_admitted *l);
+int bk_admitted_save_origin(const char *path, const struct bk_admitted *l);
 /* Build the path of the file of revocations, which lies beside the peers file.
  * Returns false if `peers_file` is NULL or too long. */
 bool bk_revoked_file(const char *peers_file, char path[PATH_MAX]);

@@ -4,14 +4,19 @@
 #include "base/file/dir.h"
 #include "base/log/log.h"
 #include "base/text/text.h"
+#include "meta/codec/lines.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define FILE_MAX_BYTES (16 * BK_NODE_MAX)
+#define ORIGIN_KIND "bk-admitted-origin"
+#define ORIGIN_SUFFIX ".origin"
 
 enum bk_status
 bk_admitted_read(const struct bk_tree *t, struct bk_admitted *l)
@@ -25,6 +30,7 @@ bk_admitted_read(const struct bk_tree *t, struct bk_admitted *l)
 	if ((status = bk_tree_get(t, path, &node)) == BK_OK)
 		status = bk_admitted_decode(node.data, l);
 	l->version = node.stat.version;
+	l->created_ms = node.stat.created_ms;
 	bk_node_fini(&node);
 	return (status);
 }
@@ -107,24 +113,66 @@ write_file(const char *path, struct bk_bytes text)
 	return (fclose(f) == 0 && written);
 }
 
-int
-bk_admitted_save(const char *path, const struct bk_admitted *l)
+/* Replace the file by `text` if that is complete, and free the text. */
+static int
+replace_file(const char *path, struct bk_buf *text, bool is_complete)
 {
-	char temporary[PATH_MAX + sizeof(".new")];
-	struct bk_buf text = {0};
+	char temporary[PATH_MAX + sizeof(ORIGIN_SUFFIX ".new")];
 	bool saved;
 	int error;
 
 	(void)snprintf(temporary, sizeof(temporary), "%s.new", path);
-	saved = bk_admitted_encode(l, &text) == BK_OK &&
-	    write_file(temporary, bk_buf_content(&text)) &&
+	saved = is_complete && write_file(temporary, bk_buf_content(text)) &&
 	    rename(temporary, path) == 0 && bk_dir_sync_parent(path) == 0;
 	error = errno;
 	if (!saved)
 		(void)unlink(temporary);
-	bk_buf_fini(&text);
+	bk_buf_fini(text);
 	errno = error;
 	return (saved ? 0 : -1);
+}
+
+int
+bk_admitted_save(const char *path, const struct bk_admitted *l)
+{
+	struct bk_buf text = {0};
+
+	return (
+	    replace_file(path, &text, bk_admitted_encode(l, &text) == BK_OK));
+}
+
+int
+bk_admitted_save_origin(const char *path, const struct bk_admitted *l)
+{
+	char name[PATH_MAX + sizeof(ORIGIN_SUFFIX)];
+	struct bk_buf text = {0};
+
+	(void)snprintf(name, sizeof(name), "%s" ORIGIN_SUFFIX, path);
+	return (replace_file(name, &text,
+	    bk_buf_printf(&text,
+		ORIGIN_KIND " " BK_LINES_VERSION "\nnode %" PRId64 " %" PRId32
+			    "\n",
+		l->created_ms, l->version) == 0));
+}
+
+void
+bk_admitted_load_origin(const char *path, struct bk_admitted *l)
+{
+	char name[PATH_MAX + sizeof(ORIGIN_SUFFIX)], line[64], *rest;
+	struct bk_bytes text;
+	struct bk_buf file;
+
+	(void)snprintf(name, sizeof(name), "%s" ORIGIN_SUFFIX, path);
+	if (bk_text_load(open(name, O_RDONLY | O_CLOEXEC | O_NOCTTY),
+		FILE_MAX_BYTES, &file) == -1)
+		return;
+	text = bk_buf_content(&file);
+	if (bk_lines_open(&text, ORIGIN_KIND) == BK_OK &&
+	    (rest = bk_line_value(&text, line, sizeof(line))) != NULL) {
+		l->created_ms = strtoll(rest, &rest, 10);
+		l->version = (int32_t)strtol(rest, NULL, 10);
+	}
+	bk_text_unload(&file);
 }
 
 bool

@@ -3,4 +3,4 @@
 # test: t/system/bk-ledger/admission.bats
 # case: revoke exits 75 and names the daemons that have not confirmed
 # expect: by hub
-s/version, true,/version, false,/
+s/l, true,/l, false,/

@@ -107,6 +107,41 @@ is_refused() {
 	admit f db1
 }
 
+# bats test_tags=quick
+@test "a first admission lists the existing logs of the name" {
+	bk-add -m 1 app.web7
+	bk-add -m 1 app.web7.access
+	bk-add -m 1 app.web8
+	run -0 --separate-stderr admit a web7
+	[ "$output" = $'web7\town' ]
+	[[ $stderr = *'log app.web7'$'\n'*'log app.web7.access' && $stderr != *web8* ]]
+	[ "$(admit b web7 2>&1)" = $'web7\town' ]
+}
+
+# bats test_tags=quick
+@test "a name that would own another machine's log needs --force" {
+	admit a web7 {add,read}=php.app.web7
+	as a bk-add -m secret php.app.web7
+	bk-add -m 1 php.db.xweb7
+	run -73 admit b app
+	[[ $output = *'php.app.web7, which may belong to the admitted machine web7'*--force* ]]
+	[ "$(bk-ledger admit | cut -f 1)" = web7 ]
+	admit c db
+	admit d app --force
+	[ "$(as d bk-read php.app.web7)" = secret ]
+	admit e app
+}
+
+# bats test_tags=quick
+@test "a name that would own a server's log needs --force" {
+	bk-add -m 1 "journal.db.$HOSTNAME"
+	bk-add -m 1 journal.web.127.0.0.1
+	run -73 admit a db
+	[[ $output = *"may belong to the server $HOSTNAME"* ]]
+	run -73 admit b web
+	[[ $output = *'may belong to the server 127.0.0.1'* ]]
+}
+
 @test "--test tells which rights a log needs" {
 	prints_nothing bk-ledger admit --test app.web7 web7
 	prints_nothing bk-ledger admit --test orders web7 'add=o*' read
