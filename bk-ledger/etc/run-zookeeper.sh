@@ -147,8 +147,9 @@ print_logins >$run/logins
 may_vote || say "$data is empty, so this server waits until a majority of the others" \
     "can send it the data; only a cluster that is entirely new needs 'bk-server create'"
 
-# "bk-server convert --finish" lists the clients with "cons".
-commands=srvr,mntr
+# "bk-ledger status" learns the heap's size from "envi", and "bk-server convert --finish" lists
+# the clients with "cons".
+commands=srvr,mntr,envi
 [[ $(transport) != *-tls ]] || commands+=,cons
 options=(-cp "$jars" -XX:+ExitOnOutOfMemoryError -Dzookeeper.db.autocreate=false
     # Since ZooKeeper 3.9.4, this mode forbids the mechanism of the quorum password.

@@ -9,6 +9,8 @@ enum { IS_LEADER = 1, IS_FOLLOWER = 2, IS_STANDALONE = 4 };
 enum { KNOWS_DIGESTS = 8, IS_MISMATCHED = 16, KNOWS_LEARNERS = 32 };
 /* The smallest encoded sizes of a text and of an operation of a multi. */
 enum { TEXT_MIN = 1, OP_MIN = 11 };
+/* The length of the two optional sizes at the end of a REPORT. */
+enum { REPORT_SIZES = 16 };
 
 /* The calls that a gate serves. The index is the number on the wire. */
 static const enum bk_meta_call_kind kinds[] = {BK_META_CALL_GET,
@@ -142,6 +144,8 @@ put_report(struct writer *w, const struct bk_gate_frame *f)
 	put_number(w, d->learners, 2);
 	put_number(w, d->quorum_size, 2);
 	put_number(w, d->session, 8);
+	put_number(w, d->data_bytes, 8);
+	put_number(w, d->heap_bytes, 8);
 }
 
 int
@@ -371,6 +375,10 @@ get_report(struct bk_cursor *c, struct bk_gate_frame *f)
 	d->learners = bk_cursor_u16(c);
 	d->quorum_size = bk_cursor_u16(c);
 	d->session = bk_cursor_u64(c);
+	if (bk_cursor_left(c) >= REPORT_SIZES) {
+		d->data_bytes = bk_cursor_u64(c);
+		d->heap_bytes = bk_cursor_u64(c);
+	}
 }
 
 static bool

@@ -8,7 +8,8 @@
  * TLS ClientHello, to which a TLS server responds with a TLS record.
  *
  * A second kind of probe sends "mntr", which a server may refuse. After a
- * refusal, the probe sends "srvr" to learn at least the server's role.
+ * refusal, the probe sends "srvr" to learn at least the server's role. If the
+ * server has much data, the probe sends "envi" to learn the size of its heap.
  */
 #ifndef BK_ZK_PROBE_H
 #define BK_ZK_PROBE_H
@@ -51,6 +52,8 @@ struct bk_zk_digests {
 	bool wants_session;
 	/* The id of the session that the probe opened, or 0. */
 	uint64_t session;
+	/* The estimated memory for the data, and the largest heap. Each is 0 if unknown. */
+	uint64_t data_bytes, heap_bytes;
 };
 
 struct bk_zk_probe;
