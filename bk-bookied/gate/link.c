@@ -220,7 +220,8 @@ enum bk_status
 gate_link_reserve(struct gate_session *s, size_t bytes)
 {
 	size_t needed = *s->zk.ephemeral_bytes + bytes;
-	size_t ample = MIN(MAX(2 * needed, RESERVE_MIN), BK_ZK_EPHEMERAL_BYTES);
+	size_t ample =
+	    MIN(MAX(needed + needed / 2, RESERVE_MIN), BK_ZK_EPHEMERAL_BYTES);
 	struct bk_node_stat stat;
 	enum bk_status status;
 	char text[24];
