@@ -28,7 +28,7 @@ machine_settings() {
 	    "peers-file $machine_keys/peers"
 }
 
-# admit_machine NAME [RIGHT | --force]...: the file "admitted" has the name and the rights.
+# admit_machine NAME [RIGHT...] [--force]: the file "admitted" has the name and the rights.
 admit_machine() {
 	local dir key
 	require_pipe 1 'bk-server admit NAME | ssh NAME bk-server import'
@@ -43,20 +43,17 @@ admit_machine() {
 }
 
 do_admit() {
-	local word force=() operands=()
 	require_gate
-	for word; do
-		if [ "$word" = --force ]; then force=(--force); else operands+=("$word"); fi
-	done
-	set -- "${operands[@]}"
-	if (($# + ${#force[@]} == 0)); then
+	if (($# == 0)); then
 		ledger admit
-	elif [[ ${1-} = --rights && $# -gt 1 && $* != *' -'* ]]; then
+	elif [[ $1 = --rights && $# -gt 1 && $* != *' -'* ]]; then
 		ledger admit "$@"
-	elif [[ $# = 0 || " $*" = *' -'* ]]; then
+	elif [[ $1 = --force && $# -gt 1 && $* != *' -'* ]]; then
+		admit_machine "${@:2}" --force
+	elif [[ " $*" = *' -'* ]]; then
 		die 64 'usage: bk-server admit [[--rights | --force] NAME [RIGHT...]]'
 	else
-		admit_machine "$@" "${force[@]}"
+		admit_machine "$@"
 	fi
 }
 
