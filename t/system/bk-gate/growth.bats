@@ -39,6 +39,11 @@ has_no_session() {
 	tail -n 1 gate.log | grep -qE '"[a-z_]*gate_sessions": ?0|"sessions": ?0'
 }
 
+# has_numbers LAST LOG
+has_numbers() {
+	[ "$(bk-read "$2" 2>/dev/null)" = "$(seq "$1")" ]
+}
+
 # restart_gate PRELOAD VARIABLE: the gate's clock then follows the file "clock".
 restart_gate() {
 	stop gate
@@ -176,6 +181,31 @@ in_reserve() {
 	grows OK 10000
 }
 
+# bats test_tags=store:local
+@test "a writer beyond the limit survives its bookie's death, and closes its ledger" {
+	two_machines 1 max-growth=32k
+	start_bookie b2
+	start_bookie b3
+	mkfifo pipe
+	exec 7<>pipe
+	start writer exec_on web bk-add --ensemble 2 --write-quorum 2 --ack-quorum 2 new.web pipe 7>&-
+	echo 1 >&7
+	wait_until 60 has_numbers 1 new.web
+	exhaust
+	local name ensemble
+	ensemble=$(stored "$(last_ledger new.web)")
+	for name in b1 b2; do
+		[[ $ensemble != *":${port[$name]}"* ]] || break
+	done
+	stop "$name" KILL
+	echo 2 >&7
+	exec 7>&-
+	await writer
+	[ "$status" = 0 ]
+	has_numbers 2 new.web
+	run -1 grep "$LIMIT_REACHED" writer.log
+}
+
 @test "writers warn and wait at the limit, and then store each line once" {
 	new_gated_cluster
 	admit_machine web max-growth=16k
@@ -189,9 +219,5 @@ in_reserve() {
 	await writer
 	[ "$status" = 0 ]
 	bk-read --seal seal.key app.web | cmp - input
-	wait_until 60 is_shipped
-}
-
-is_shipped() {
-	bk-read files.web | cmp - input
+	wait_until 60 has_numbers 60 files.web
 }
