@@ -172,7 +172,7 @@ create_nodes(struct gate_client *c)
 
 	name_fence(s->zk.session, fence);
 	memcpy(owner.key, s->account->key, sizeof(owner.key));
-	bk_gate_owner_path(&c->tree, &owner, path);
+	bk_gate_owner_path(GATE_ROOT, &owner, path);
 	return (bk_node_multi(s->link, ops, c->is_limited ? 2 : 1, &failed));
 }
 

@@ -14,7 +14,6 @@
 
 struct search {
 	struct gate *gate;
-	struct bk_tree tree;
 	bool has_found;
 };
 
@@ -78,8 +77,8 @@ end_if_revoked(void *arg, const struct bk_gate_owner *owner)
 
 	if (!gate_is_revoked(s->gate, owner->key))
 		return (BK_OK);
-	bk_gate_owner_path(&s->tree, owner, path);
-	status = bk_node_get(s->tree.meta, path, BK_NO_WATCH, &node);
+	bk_gate_owner_path(GATE_ROOT, owner, path);
+	status = bk_node_get(s->gate->store, path, BK_NO_WATCH, &node);
 	if (status == BK_OK && node.data.len == sizeof(zk.password)) {
 		s->has_found = true;
 		memcpy(zk.password, node.data.data, sizeof(zk.password));
@@ -93,12 +92,12 @@ end_if_revoked(void *arg, const struct bk_gate_owner *owner)
 static bool
 end_sessions(struct gate *gate)
 {
-	struct search s = {.gate = gate,
-	    .tree = {.meta = gate->store, .root = GATE_ROOT}};
+	struct search s = {.gate = gate};
 
 	gate_sessions_end_revoked(gate);
 	return (gate->is_embedded ||
-	    (bk_gate_owners_each(&s.tree, end_if_revoked, &s) == BK_OK &&
+	    (bk_gate_owners_each(gate->store, GATE_ROOT, end_if_revoked, &s) ==
+		    BK_OK &&
 		!s.has_found));
 }
 

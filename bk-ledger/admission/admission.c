@@ -209,7 +209,8 @@ static enum bk_status
 check_sessions(const struct bk_tree *t, struct bk_admitted l,
     struct bk_buf *missing)
 {
-	enum bk_status status = bk_gate_owners_each(t, find_revoked, &l);
+	enum bk_status status =
+	    bk_gate_owners_each(t->meta, t->root, find_revoked, &l);
 
 	return (status == BK_EEXIST ?
 		add_missing(missing,

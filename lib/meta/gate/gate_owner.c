@@ -5,18 +5,20 @@
 
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define KEY_DIGITS (2 * (size_t)BK_PUBLIC_KEY)
 
 void
-bk_gate_owner_path(const struct bk_tree *t, const struct bk_gate_owner *o,
+bk_gate_owner_path(const char *root, const struct bk_gate_owner *o,
     char path[BK_PATH_MAX + 1])
 {
 	char key[KEY_DIGITS + 1];
 
-	bk_tree_path(t, path, BK_ZK_FENCE "%" PRIx64 "-%s", o->session,
+	(void)snprintf(path, BK_PATH_MAX + 1, "%s" BK_ZK_FENCE "%" PRIx64 "-%s",
+	    root, o->session,
 	    sodium_bin2hex(key, sizeof(key), o->key, sizeof(o->key)));
 }
 
@@ -32,7 +34,8 @@ parse(const char *text, struct bk_gate_owner *o)
 }
 
 enum bk_status
-bk_gate_owners_each(const struct bk_tree *t, bk_gate_owner_fn *fn, void *arg)
+bk_gate_owners_each(struct bk_meta *meta, const char *root,
+    bk_gate_owner_fn *fn, void *arg)
 {
 	char prefix[BK_PATH_MAX + 1];
 	struct bk_gate_owner owner;
@@ -40,11 +43,11 @@ bk_gate_owners_each(const struct bk_tree *t, bk_gate_owner_fn *fn, void *arg)
 	struct bk_node top;
 	size_t len;
 
-	bk_tree_path(t, prefix, BK_ZK_FENCE);
+	(void)snprintf(prefix, sizeof(prefix), "%s" BK_ZK_FENCE, root);
 	len = strlen(prefix + 1);
 	/* Another gate may have begun a session that this server has not applied yet. */
-	bk_meta_sync(t->meta, "/", bk_meta_ignore, NULL);
-	status = bk_node_children(t->meta, "/", BK_NO_WATCH, &top);
+	bk_meta_sync(meta, "/", bk_meta_ignore, NULL);
+	status = bk_node_children(meta, "/", BK_NO_WATCH, &top);
 	for (size_t i = 0; status == BK_OK && i < top.nchildren; i++)
 		if (strncmp(top.children[i], prefix + 1, len) == 0 &&
 		    parse(top.children[i] + len, &owner))

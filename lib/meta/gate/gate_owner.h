@@ -9,19 +9,19 @@
 #define BK_GATE_OWNER_H
 
 #include "crypto/identity.h"
-#include "meta/ledger/tree.h"
+#include "meta/store/node.h"
 
 struct bk_gate_owner {
 	uint64_t session;
 	uint8_t key[BK_PUBLIC_KEY];
 };
 
-void bk_gate_owner_path(const struct bk_tree *t, const struct bk_gate_owner *o,
+void bk_gate_owner_path(const char *root, const struct bk_gate_owner *o,
     char path[BK_PATH_MAX + 1]);
 /* Call fn for each session that has such a node, until it fails. This blocks. */
 typedef enum bk_status bk_gate_owner_fn(void *arg,
     const struct bk_gate_owner *o);
-enum bk_status bk_gate_owners_each(const struct bk_tree *t,
+enum bk_status bk_gate_owners_each(struct bk_meta *meta, const char *root,
     bk_gate_owner_fn *fn, void *arg);
 
 #endif

@@ -3,7 +3,7 @@
 # files: in memory
 # bats file_tags=quick
 
-# shellcheck disable=SC2154 # variables of common.bash
+# shellcheck disable=SC2034,SC2154 # variables of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/gate
 
