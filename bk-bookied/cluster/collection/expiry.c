@@ -1,6 +1,7 @@
 /* expiry.c - the passes that apply the retention limits of named logs. */
 #include "bk-bookied/cluster/collection/expiry.h"
 
+#include "base/array.h"
 #include "base/backoff.h"
 #include "base/log/log.h"
 #include "client/clock/age_clock.h"
@@ -11,6 +12,7 @@
 #include "meta/ledger/tree.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* The pause between passes is PAUSE_PER_NODE for each log and bookie that the
@@ -22,8 +24,8 @@
 /* After an outage of the metadata store, running writers get this long to
  * recreate their locks. */
 #define LOCK_GRACE (15 * BK_SECOND)
-/* After a failure, no pass contacts bookies or warns for a growing time. The
- * minimum lets an unused local cluster exit. */
+/* After a failure, no pass contacts bookies or warns about that log for a growing time.
+ * The minimum lets an unused local cluster exit. */
 #define QUIET_MIN (60 * BK_SECOND)
 #define QUIET_MAX (600 * BK_SECOND)
 
@@ -40,13 +42,16 @@ struct expiry {
 	uint64_t store_session;
 	int64_t connected;
 	int64_t quiet, quiet_until;
+	char **
+	    failed_logs; /* The logs that have failed since the quiet time began. */
+	size_t nfailed;
+	bool reported_outage;
 	bool reported_sealed;
 	bool reported_jump;
 
 	/* The state of the running pass. `runtime` is opened when needed. */
 	struct bk_runtime *runtime;
 	enum bk_expire_level level;
-	bool failed;
 	bool has_due;     /* A parked ledger was due to be closed. */
 	int64_t delay_ms; /* the longest delay that a clock jump causes */
 };
@@ -57,6 +62,41 @@ has_limits(const struct bk_chain *c)
 {
 	return (c->keep_age_ms > 0 || c->keep_bytes > 0 || c->keep_count > 0 ||
 	    c->undeleted > 0);
+}
+
+static enum bk_expire_level
+level_of(const struct expiry *e, const char *name)
+{
+	return (
+	    bk_is_among(name, (const char *const *)e->failed_logs, e->nfailed) ?
+		BK_EXPIRE_METADATA :
+		e->level);
+}
+
+static void
+forget_failures(struct expiry *e)
+{
+	while (e->nfailed > 0)
+		free(e->failed_logs[--e->nfailed]);
+	free(e->failed_logs);
+	e->failed_logs = NULL;
+	e->reported_outage = false;
+}
+
+/* An outage can make many logs fail, so it is reported only for the first. */
+static void
+note_failure(struct expiry *e, const char *name, enum bk_status status)
+{
+	bool is_outage = status == BK_EUNREACHABLE || status == BK_ETIMEOUT;
+
+	if (!is_outage || !e->reported_outage)
+		bk_log(BK_LOG_WARNING,
+		    "%s: cannot apply the retention limits: %s; retrying later",
+		    name, bk_status_text(status));
+	e->reported_outage |= is_outage;
+	if (BK_ARRAY_GROW(e->failed_logs, e->nfailed) == 0 &&
+	    (e->failed_logs[e->nfailed] = strdup(name)) != NULL)
+		e->nfailed++;
 }
 
 static enum bk_status
@@ -74,7 +114,8 @@ apply_limits(struct expiry *e, const char *name)
 		bk_log(BK_LOG_INFO, "%s: deleted expired ledgers", name);
 	if (status != BK_OK)
 		return (status);
-	status = bk_last_ledger_expire(c, name, &expiry, e->level, &last);
+	status =
+	    bk_last_ledger_expire(c, name, &expiry, level_of(e, name), &last);
 	if (last != -1)
 		bk_log(BK_LOG_INFO, "%s: deleted the expired last ledger",
 		    name);
@@ -96,7 +137,7 @@ expire_log(struct expiry *e, const char *name)
 		 &e->runtime)) != BK_OK)
 		return (status);
 	e->has_due |= due.id != -1;
-	if (due.id != -1 && e->level >= BK_EXPIRE_RECOVER)
+	if (due.id != -1 && level_of(e, name) >= BK_EXPIRE_RECOVER)
 		closing = bk_recover_parked(&e->runtime->client, &due);
 	if (has_limits(&chain))
 		status = apply_limits(e, name);
@@ -118,12 +159,8 @@ report(struct expiry *e, const char *name, enum bk_status status)
 		 * limits. */
 		bk_log(BK_LOG_DEBUG, "%s: %s", name, bk_status_text(status));
 	} else if (status != BK_OK && status != BK_ENONODE &&
-	    status != BK_ENONAME && e->level != BK_EXPIRE_METADATA) {
-		if (!e->failed)
-			bk_log(BK_LOG_WARNING,
-			    "%s: cannot apply the retention limits: %s; retrying later",
-			    name, bk_status_text(status));
-		e->failed = true;
+	    status != BK_ENONAME && level_of(e, name) != BK_EXPIRE_METADATA) {
+		note_failure(e, name, status);
 	}
 }
 
@@ -172,17 +209,20 @@ run_pass(struct expiry *e, bool is_first)
 {
 	struct bk_meta *meta = e->tree->meta;
 	int64_t now = bk_meta_now(meta);
+	bool is_quiet = now < e->quiet_until;
 
+	if (!is_quiet)
+		forget_failures(e);
 	if (e->connected == 0 || e->store_session != bk_meta_session(meta))
 		e->connected = now;
 	e->store_session = bk_meta_session(meta);
 	/* During the first pass, the other bookies may still be starting. */
-	if (is_first || now < e->quiet_until)
+	if (is_first)
 		e->level = BK_EXPIRE_METADATA;
 	else
 		e->level = now - e->connected < LOCK_GRACE ? BK_EXPIRE_RECOVER :
 							     BK_EXPIRE_FENCE;
-	e->failed = e->has_due = false;
+	e->has_due = false;
 	e->delay_ms = 0;
 	if (expire_all(e) != BK_OK)
 		e->connected = 0;
@@ -192,10 +232,10 @@ run_pass(struct expiry *e, bool is_first)
 		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
 		    (long long)(e->delay_ms / 1000));
 	e->reported_jump = e->delay_ms > 0;
-	if (e->failed)
+	if (!is_quiet && e->nfailed > 0)
 		e->quiet_until = bk_meta_now(meta) +
 		    bk_backoff(&e->quiet, QUIET_MIN, QUIET_MAX);
-	else if (e->level != BK_EXPIRE_METADATA)
+	else if (!is_quiet)
 		e->quiet = 0;
 	/* The fiber may be running in a callback of the runtime. */
 	(void)bk_sleep(meta->env, 0);
@@ -259,7 +299,9 @@ expiry_set_schedule(struct expiry *e, int64_t interval, bool may_hurry)
 void
 expiry_free(struct expiry *e)
 {
-	if (e != NULL)
-		bk_fiber_cancel(&e->fiber);
+	if (e == NULL)
+		return;
+	bk_fiber_cancel(&e->fiber);
+	forget_failures(e);
 	free(e);
 }

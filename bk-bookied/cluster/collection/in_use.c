@@ -5,6 +5,7 @@
 #include "bk-bookied/cluster/collection/in_use.h"
 
 #include "meta/chain/chain.h"
+#include "meta/chain/page_gap.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
 
@@ -20,23 +21,35 @@ struct listing {
 typedef enum bk_status node_fn(const struct listing *l, struct bk_bytes data);
 
 static enum bk_status
+skip_unreadable(enum bk_status status)
+{
+	return (status == BK_ENONODE || status == BK_EBADMETA ||
+		    status == BK_ENEWER || status == BK_EINVAL ?
+		BK_OK :
+		status);
+}
+
+static enum bk_status
 list_pages(const struct listing *l, const struct bk_chain *chain)
 {
+	uint64_t p = chain->first / BK_CHAIN_PAGE;
+	enum bk_status status = BK_OK;
 	struct bk_chain_page page;
-	enum bk_status status;
-	int32_t version;
 
-	for (uint64_t p = chain->first / BK_CHAIN_PAGE;
-	     p * BK_CHAIN_PAGE < chain->count; p++) {
-		status =
-		    bk_chain_page_read(l->tree, chain->id, p, &page, &version);
-		if (status != BK_OK && status != BK_ENONODE)
-			return (status);
+	while (status == BK_OK && p * BK_CHAIN_PAGE < chain->count) {
+		status = bk_chain_page_read(l->tree, chain->id, p, &page, NULL);
+		if (status == BK_ENONODE) {
+			status = bk_chain_skip_gap(l->tree, chain->id,
+			    chain->count, &p);
+			continue;
+		}
 		for (size_t i = 0; status == BK_OK && i < page.n; i++)
 			if (p * BK_CHAIN_PAGE + i >= chain->first)
 				l->each(l->arg, page.ledgers[i]);
+		status = skip_unreadable(status);
+		p++;
 	}
-	return (BK_OK);
+	return (status);
 }
 
 /* List the ledgers of a named log. `data` is the id of its chain. */
@@ -74,15 +87,6 @@ list_shard(const struct listing *l, struct bk_bytes data)
 		l->each(l->arg, shard.ledgers[i].ledger_id);
 	bk_shard_fini(&shard);
 	return (BK_OK);
-}
-
-static enum bk_status
-skip_unreadable(enum bk_status status)
-{
-	return (status == BK_ENONODE || status == BK_EBADMETA ||
-		    status == BK_ENEWER || status == BK_EINVAL ?
-		BK_OK :
-		status);
 }
 
 /* Pass the data of each child of ROOT-bk/PARENT to fn. */

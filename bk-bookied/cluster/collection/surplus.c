@@ -62,8 +62,9 @@ check_unneeded(const struct history_config *c, int64_t ledger_id)
 		    BK_EHELD :
 		    surplus_check_members(c->tree, &m);
 	bk_ledger_meta_fini(&m);
+	/* With BK_EINVAL, the ledger lists a bookie whose id cannot be the name of a node. */
 	return (status == BK_ENONODE || status == BK_ENOLEDGER ||
-		    status == BK_EBADMETA ?
+		    status == BK_EBADMETA || status == BK_EINVAL ?
 		BK_EHELD :
 		status);
 }

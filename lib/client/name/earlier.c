@@ -4,6 +4,7 @@
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/outliers.h"
+#include "client/ledger/possible_size.h"
 
 #include <assert.h>
 #include <stdckdint.h>
@@ -85,6 +86,7 @@ bk_group_init(struct bk_group *g, const struct bk_ledger_meta *m)
 	if (g->entries > 0 && t.min_ms == 0)
 		g->flags = BK_GROUP_UNTIMED;
 	if (bk_lost_length_is_unknown(m) ||
+	    !bk_size_is_possible(g->entries, g->length) ||
 	    bk_ledger_meta_custom(m, BK_LOST_KEY) != NULL ||
 	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) != NULL ||
 	    bk_ledger_meta_custom(m, BK_RESTORED_KEY) != NULL)

@@ -13,6 +13,7 @@
 #include "client/name/retention/log_remains.h"
 #include "env/ahead.h"
 #include "meta/chain/index_nodes.h"
+#include "meta/chain/page_gap.h"
 #include "meta/ledger/tree.h"
 
 #include <assert.h>
@@ -98,7 +99,8 @@ remove_ledger(void *arg, size_t i)
 	return (r->ids[i] >= 0 ? bk_ledger_remove(r->tree, r->ids[i]) : BK_OK);
 }
 
-/* Delete the ledgers of one page at the positions [from, to). */
+/* Delete the ledgers of one page at the positions [from, to). Return BK_ENONODE if an
+ * earlier attempt has deleted the page. */
 static enum bk_status
 delete_from_page(const struct change *c, uint64_t from, uint64_t to)
 {
@@ -110,8 +112,6 @@ delete_from_page(const struct change *c, uint64_t from, uint64_t to)
 
 	assert(from / BK_CHAIN_PAGE == (to - 1) / BK_CHAIN_PAGE);
 	assert(to <= c->result.first);
-	if (status == BK_ENONODE) /* An earlier attempt deleted the page. */
-		return (BK_OK);
 	if (status != BK_OK || first >= page.n)
 		return (status);
 	return (bk_fiber_each(c->tree->meta->env,
@@ -137,7 +137,12 @@ delete_unlisted(const struct change *c)
 		uint64_t page = from / BK_CHAIN_PAGE;
 
 		end = MIN((page + 1) * BK_CHAIN_PAGE, c->result.first);
-		status = delete_from_page(c, from, end);
+		if ((status = delete_from_page(c, from, end)) == BK_ENONODE) {
+			status = bk_chain_skip_gap(c->tree, c->chain_id,
+			    c->result.first, &page);
+			end = page * BK_CHAIN_PAGE;
+			continue;
+		}
 		(void)bk_chain_page_path(c->tree, c->chain_id, page, path);
 		if (status == BK_OK &&
 		    (end % BK_CHAIN_PAGE == 0 ||

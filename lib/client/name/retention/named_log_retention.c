@@ -19,6 +19,8 @@
  * write, so the scan uses this host's clock until it finds a ledger to drop, and
  * then starts again with the store's clock.
  */
+#include "base/saturate.h"
+#include "client/ledger/possible_size.h"
 #include "client/name/named_log.h"
 
 #include "base/log/log.h"
@@ -46,6 +48,8 @@ struct summary {
 	enum bk_status status;
 	int64_t length;
 	bool is_final; /* true if the length cannot change */
+	bool
+	    has_false_size; /* The stated size is impossible, so `length` is 0. */
 	/* The count limit counts a ledger and its continuations (ledgers added
 	 * by automatic rollover, for example) as one group. If this ledger is a
 	 * continuation, the field is the position in the log at which its group
@@ -74,8 +78,8 @@ struct scan {
 	struct bk_retention limits;
 	struct bk_named_log_reader *reader;
 	struct bk_chain chain; /* the log's metadata when the scan began */
-	uint64_t keep;     /* position of the oldest ledger to keep, so far */
-	bool reaches_last; /* see struct bk_expiry */
+	uint64_t keep; /* position of the oldest ledger to keep, so far */
+	bool reaches_last, met_damage; /* see struct bk_expiry */
 
 	/* The ledgers' metadata is read in batches. The current batch covers
 	 * `batch_len` ledgers, starting at the log position `batch_first`. */
@@ -93,21 +97,26 @@ summarize(const struct bk_retention *limits, struct summary *s,
     const struct bk_ledger_meta *m, const struct bk_node_stat *stat)
 {
 	int64_t created_ms = stat->created_ms;
-	struct bk_parked note;
+	struct bk_parked end;
 
 	s->run_position = bk_ledger_meta_number(m, BK_RUN_KEY);
 	s->in_stream = bk_ledger_meta_custom(m, BK_STREAM_KEY) != NULL;
-	s->length = bk_parked_get(m, &note) ? note.length : MAX(m->length, 0);
+	if (!bk_parked_get(m, &end))
+		end = (struct bk_parked){.last_entry = m->last_entry,
+		    .length = m->length};
+	s->has_false_size =
+	    !bk_size_is_possible(end.last_entry + 1, end.length);
+	s->length = s->has_false_size ? 0 : end.length;
 	if (m->state != BK_LEDGER_CLOSED && s->run_position >= 0 &&
 	    s->ledger_id == limits->open_id)
 		s->length = limits->open_bytes;
-	s->is_final = m->state == BK_LEDGER_CLOSED &&
+	s->is_final = m->state == BK_LEDGER_CLOSED && !s->has_false_size &&
 	    (!bk_lost_length_is_unknown(m) ||
 		bk_ledger_meta_custom(m, BK_LOST_END_KEY) != NULL);
 	s->created_ms = created_ms;
 	if (m->state == BK_LEDGER_CLOSED)
 		s->closed_ms = bk_closing_time(m, stat);
-	s->writer_ms = m->has_ctime ? m->ctime_ms : -1;
+	s->writer_ms = m->has_ctime ? MAX(m->ctime_ms, -1) : -1;
 	s->newest_ms = bk_ledger_stored_ms(m);
 	s->is_copied = bk_ledger_meta_custom(m, BK_COPIED_KEY) != NULL;
 }
@@ -169,6 +178,7 @@ examine(struct scan *scan, uint64_t position, bool forward, struct summary *s)
 		return (status);
 	assert(position - scan->batch_first < scan->batch_len);
 	*s = scan->batch[position - scan->batch_first];
+	scan->met_damage |= s->status == BK_EBADMETA || s->has_false_size;
 	return (s->status == BK_ENOLEDGER || s->status == BK_EBADMETA ?
 		BK_OK :
 		s->status);
@@ -427,7 +437,7 @@ scan_ages(struct scan *scan, const struct bk_age_clock *clock, uint64_t *keep)
 		/* An end dated before the start counts only after the start has expired. */
 		if (has_end &&
 		    (began_long_ago || closed.date_ms >= begun.date_ms) &&
-		    (!is_last || s.length > 0) &&
+		    (!is_last || s.length > 0 || s.has_false_size) &&
 		    check_expiry(scan, clock, closed) && !is_recent)
 			*keep = is_last ? at : at + 1;
 		if (is_recent || (keep != &scan->keep && *keep > scan->keep))
@@ -541,7 +551,7 @@ shorten_total(struct scan *scan, struct bk_chain_total *t, int64_t needed)
 }
 
 /* Measure the ledger before the position `end`, or several if the stored total ends there.
- * Corrupt metadata is an error here, because every ledger's length is needed. */
+ * A ledger of unknown length counts as empty, which can only keep more ledgers. */
 static enum bk_status
 measure_before(struct scan *scan, uint64_t end, int64_t needed,
     struct bk_chain_total *part, bool *is_final)
@@ -560,8 +570,7 @@ measure_before(struct scan *scan, uint64_t end, int64_t needed,
 		return (status);
 	*part = (struct bk_chain_total){end - 1, end, s.length};
 	*is_final = s.is_final;
-	return (s.status == BK_EBADMETA && part->from > scan->keep ? s.status :
-								     BK_OK);
+	return (BK_OK);
 }
 
 /* The longest series of kept ledgers with final lengths becomes the stored total. */
@@ -588,7 +597,7 @@ apply_size(struct scan *scan, bool dry_run)
 		if (series.from != end)
 			series = (struct bk_chain_total){.to = end};
 		series.from = part.from;
-		series.bytes += part.bytes;
+		bk_add_saturated(&series.bytes, part.bytes);
 		if (series.to - series.from > longest.to - longest.from)
 			longest = series;
 	}
@@ -665,6 +674,7 @@ bk_named_log_find_expired(struct bk_client *c, const char *name,
 		expiry->delay_ms = scan->delay_ms;
 		expiry->overdue_ms = scan->overdue_ms;
 		expiry->reaches_last = scan->reaches_last;
+		expiry->met_damage = scan->met_damage;
 		expiry->needs_truncation =
 		    scan->keep > scan->chain.first || scan->chain.undeleted > 0;
 	}

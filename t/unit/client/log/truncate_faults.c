@@ -181,9 +181,12 @@ test_corrupt_ledger(void)
 	world_init(&w);
 	(void)bk_ledger_path(&w.admin->tree, w.ids[LEDGERS - 2], path);
 	mem_put(w.c->store, path, "corrupt");
-	is_int(keep_size(&w.admin->client), BK_EBADMETA,
-	    "the size limit cannot be applied");
-	is_int(count_existing(&w, LEDGERS), LEDGERS - 1, "all others remain");
+	is_int(keep_size(&w.admin->client), BK_OK, "the size limit is applied");
+	is_int(count_existing(&w, LEDGERS), 3, "enough readable bytes remain");
+	sim_cluster_free(w.c);
+	world_init(&w);
+	(void)bk_ledger_path(&w.admin->tree, w.ids[LEDGERS - 2], path);
+	mem_put(w.c->store, path, "corrupt");
 	is_int(keep_count(&w.admin->client), BK_OK,
 	    "the count limit is applied");
 	is_int(count_existing(&w, LEDGERS), 3, "three readable ledgers remain");
