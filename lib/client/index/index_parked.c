@@ -2,6 +2,7 @@
 #include "client/index/index_parked.h"
 
 #include "base/array.h"
+#include "base/saturate.h"
 #include "client/ledger/parked.h"
 
 static const struct bk_plan_ledger *
@@ -102,7 +103,7 @@ add_piece(struct bk_index_plan *plan, struct bk_run piece)
 	absorb_segments(plan, &piece);
 	plan->pieces[plan->npieces++] =
 	    (struct bk_plan_piece){&plan->open, piece, true};
-	plan->bytes += estimate_bytes(plan, piece);
+	bk_add_saturated(&plan->bytes, estimate_bytes(plan, piece));
 	plan->has_work = true;
 	return (BK_OK);
 }

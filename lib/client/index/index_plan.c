@@ -2,6 +2,7 @@
 #include "client/index/index_plan.h"
 
 #include "base/array.h"
+#include "base/saturate.h"
 #include "client/core/lost.h"
 #include "client/index/index_builder.h"
 #include "client/index/index_parked.h"
@@ -64,6 +65,9 @@ note_ledger(void *arg, struct bk_visit *v)
 	if ((v->status != BK_OK || !is_regular(&v->meta)) &&
 	    bk_runs_add(&plan->irregular, (int64_t)l.position,
 		(int64_t)l.position) != 0)
+		return (BK_ENOMEM);
+	if (v->status == BK_EBADMETA &&
+	    bk_runs_add(&plan->corrupt, v->id, v->id) != 0)
 		return (BK_ENOMEM);
 	if (v->status != BK_OK)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
@@ -377,7 +381,7 @@ end_run(struct planner *p, bool precedes_index)
 	    plan->npieces - p->run_start >= BK_INDEX_MIN_LEDGERS ||
 	    plan->pieces[p->run_start].entries.first > 0 || replaces_index(p)) {
 		plan->pieces[plan->npieces - 1].ends_run = true;
-		plan->bytes += p->run_bytes;
+		bk_add_saturated(&plan->bytes, p->run_bytes);
 		plan->has_work = true;
 		p->run_start = plan->npieces;
 	} else {
@@ -426,8 +430,8 @@ add_pieces(struct planner *p, const struct bk_plan_ledger *l)
 			return (BK_ENOMEM);
 		plan->pieces[plan->npieces++] =
 		    (struct bk_plan_piece){l, {at.entry, last}, false};
-		p->run_bytes +=
-		    bk_index_source_share(&l->source, last - at.entry + 1);
+		bk_add_saturated(&p->run_bytes,
+		    bk_index_source_share(&l->source, last - at.entry + 1));
 	}
 	return (BK_OK);
 }
@@ -467,9 +471,10 @@ weight_from(const struct bk_index_plan *plan, struct bk_index_bound from)
 
 		if (i + 1 < plan->nledgers && l[1].differs)
 			return (-1);
-		weight += LEDGER_WEIGHT +
-		    bk_index_source_share(&l->source,
-			l->source.last_entry + 1 - first);
+		bk_add_saturated(&weight,
+		    LEDGER_WEIGHT +
+			bk_index_source_share(&l->source,
+			    l->source.last_entry + 1 - first));
 	}
 	return (weight);
 }
@@ -577,6 +582,7 @@ void
 bk_index_plan_fini(struct bk_index_plan *plan)
 {
 	bk_runs_fini(&plan->irregular);
+	bk_runs_fini(&plan->corrupt);
 	free(plan->ledgers);
 	free(plan->nodes.node);
 	free(plan->indexes);

@@ -1,11 +1,11 @@
 /* index_update.c - reads the pieces of a plan, and stores an index for each segment. */
 #include "client/index/index_update.h"
 
-#include "client/core/lost.h"
 #include "client/index/index_lock.h"
 #include "client/index/index_plan.h"
 #include "client/index/index_stamp.h"
 #include "client/index/index_writer.h"
+#include "meta/ledger/tree.h"
 
 #include <stdlib.h>
 
@@ -145,20 +145,42 @@ read_entries(struct job *j, int64_t last)
 	return (j->is_out_of_memory ? BK_ENOMEM : status);
 }
 
+static void
+note_unreadable(struct job *j, int64_t ledger_id, enum bk_status why)
+{
+	struct bk_index_update *u = j->update;
+
+	if (why != BK_ENOKEY && u->on_unreadable != NULL)
+		u->on_unreadable(u, ledger_id, why);
+	if (j->read_error == BK_OK || j->read_error == BK_ENOKEY) {
+		j->read_error = why;
+		u->unreadable = ledger_id;
+	}
+}
+
+static void
+note_corrupt(struct job *j)
+{
+	for (size_t i = 0; i < j->plan.corrupt.set.n; i++) {
+		struct bk_run ids = bk_runs_at(&j->plan.corrupt, i);
+
+		for (int64_t k = 0; k <= ids.last - ids.first; k++)
+			note_unreadable(j, ids.first + k, BK_EBADMETA);
+	}
+}
+
 /* Go on after an error that may concern only this ledger. One that has been deleted
  * meanwhile needs no index. */
 static enum bk_status
 skip_ledger(struct job *j, enum bk_status why)
 {
-	if (!bk_status_is_absent(why) && !bk_lost_is_damage(why) &&
-	    why != BK_EUNREACHABLE && why != BK_ETIMEOUT && why != BK_ENOKEY &&
-	    why != BK_ESEAL)
+	bool affects_all = why == BK_ENOMEM || why == BK_ESYS ||
+	    why == BK_ECANCELED || why == BK_EACCESS || bk_response_lost(why);
+
+	if (affects_all)
 		return (why);
-	if (why != BK_ENOLEDGER &&
-	    (j->read_error == BK_OK || j->read_error == BK_ENOKEY)) {
-		j->read_error = why;
-		j->update->unreadable = j->ledger->source.ledger_id;
-	}
+	if (why != BK_ENOLEDGER)
+		note_unreadable(j, j->ledger->source.ledger_id, why);
 	return (end_segment(j));
 }
 
@@ -245,6 +267,8 @@ bk_index_update(struct bk_index_update *u)
 	if ((status = make_plan(&j)) == BK_OK &&
 	    (j.plan.has_work || j.plan.needs_stamps))
 		status = lock_and_build(&j);
+	if (status == BK_OK)
+		note_corrupt(&j);
 	if (status != BK_OK)
 		u->unreadable = -1;
 	else if ((status = j.read_error) == BK_OK && j.plan.needs_key)

@@ -17,6 +17,10 @@ struct bk_index_update {
 	const char *name;
 	struct bk_keyring *keyring; /* For encrypted ledgers; may be NULL. */
 	struct bk_index_limits limits;
+	/* Called for each ledger that cannot be read, unless only its key is missing. It may
+	 * be NULL. */
+	void (*on_unreadable)(const struct bk_index_update *u,
+	    int64_t ledger_id, enum bk_status why);
 
 	int64_t planned_bytes, waiting_bytes; /* See struct bk_index_plan. */
 	int64_t entries, bytes;               /* What has been read. */
