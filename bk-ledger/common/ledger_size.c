@@ -6,19 +6,38 @@
 
 #include "base/log/log.h"
 #include "client/ledger/parked.h"
+#include "client/ledger/possible_size.h"
 #include "client/ledger/reader/reader.h"
 #include "client/walk/restored_log.h"
 
 #include <inttypes.h>
 
+static void
+set_size(struct ledger_size *size, int64_t entries, int64_t length)
+{
+	size->is_false = !bk_size_is_possible(entries, length);
+	size->entries = entries;
+	size->length = size->is_false ? 0 : length;
+}
+
 struct ledger_size
 ledger_size_of(int64_t id, const struct bk_ledger_meta *m)
 {
-	if (m->state != BK_LEDGER_CLOSED)
-		return ((struct ledger_size){.id = id, .is_open = true});
-	return ((struct ledger_size){.id = id,
-	    .entries = m->last_entry + 1,
-	    .length = m->length});
+	struct ledger_size size = {id, .is_open = m->state != BK_LEDGER_CLOSED};
+
+	if (!size.is_open)
+		set_size(&size, m->last_entry + 1, m->length);
+	return (size);
+}
+
+int
+ledger_size_report_false(const char *name, int64_t id)
+{
+	bk_log(BK_LOG_ERROR,
+	    "%s%sledger %" PRId64
+	    " is not counted, because it states an impossible size",
+	    name != NULL ? name : "", name != NULL ? ": " : "", id);
+	return (bk_status_exit(BK_EBADMETA));
 }
 
 struct ledger_ending
@@ -36,10 +55,7 @@ ledger_ending_of(const struct bk_ledger_meta *m)
 static bool
 on_entry(void *arg, const struct bk_read_entry *entry)
 {
-	struct ledger_size *size = arg;
-
-	size->entries = entry->entry_id + 1;
-	size->length = entry->header.length;
+	set_size(arg, entry->entry_id + 1, entry->header.length);
 	return (true);
 }
 

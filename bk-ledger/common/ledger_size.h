@@ -13,6 +13,8 @@ struct ledger_size {
 	/* The number of entries and their payload bytes. For an open ledger, both are 0
 	 * until it is measured. */
 	int64_t entries, length;
+	/* The stated size is impossible; see possible_size.h. `length` is then 0. */
+	bool is_false;
 };
 
 /* Return what the metadata says about the size of a ledger. */
@@ -26,6 +28,10 @@ enum bk_status ledger_size_measure(struct bk_runtime *s,
  * uncertain. */
 enum bk_status ledger_size_measure_all(struct bk_runtime *s, bool may_grow,
     struct ledger_size *size);
+
+/* Report that the ledger `id` of the log `name`, which may be NULL, has a false size. Return
+ * an exit status. */
+int ledger_size_report_false(const char *name, int64_t id);
 
 /* What the metadata says about the end of a ledger, for display. */
 struct ledger_ending {

@@ -1,6 +1,7 @@
 /* log_groups.c - decides which summaries still describe their ledgers. */
 #include "bk-ledger/common/log_groups.h"
 
+#include "client/ledger/possible_size.h"
 #include "client/name/retention/log_total.h"
 #include "meta/ledger/tree.h"
 
@@ -28,6 +29,7 @@ accepts(void *arg, const struct bk_group *g, size_t first, size_t end)
 
 	return (is_whole && !may_have_expired &&
 	    (g->flags & BK_GROUP_DAMAGED) == 0 &&
+	    bk_size_is_possible(g->entries, g->length) &&
 	    l->accepts(l->arg, g, first, end));
 }
 

@@ -5,6 +5,7 @@
 
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/store_error.h"
 
 #include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
@@ -15,7 +16,8 @@
 #include <stdlib.h>
 
 struct chain_name {
-	int64_t chain_id; /* -1 if looking up the named log failed. */
+	int64_t chain_id;      /* -1 if looking up the named log failed. */
+	enum bk_status status; /* The result of that lookup. */
 	char name[BK_NAME_MAX + 1];
 };
 
@@ -47,8 +49,9 @@ read_names(struct bk_runtime *s)
 
 		(void)strlcpy(of->name, list.children[names.n],
 		    sizeof(of->name));
-		status = bk_named_log_lookup(&s->tree, of->name, &of->chain_id);
-		if (status != BK_OK && status != BK_ENONODE)
+		of->status =
+		    bk_named_log_lookup(&s->tree, of->name, &of->chain_id);
+		if (of->status != BK_OK && of->status != BK_ENONODE)
 			names.unsure = true;
 	}
 	bk_node_fini(&list);
@@ -65,6 +68,16 @@ ownership_chain_name(struct bk_runtime *s, int64_t chain_id)
 		if (names.all[i].chain_id == chain_id)
 			return (names.all[i].name);
 	return (NULL);
+}
+
+int
+ownership_report_names(int code)
+{
+	for (size_t i = 0; i < names.n; i++)
+		if (store_error(names.all[i].status, SKIP_FORBIDDEN) != BK_OK)
+			code = bk_runtime_fail(names.all[i].status, "%s",
+			    names.all[i].name);
+	return (code);
 }
 
 bool

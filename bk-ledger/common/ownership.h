@@ -33,6 +33,10 @@ const char *ownership_find_shard(struct bk_runtime *s, int64_t ledger_id,
  * exits. */
 const char *ownership_chain_name(struct bk_runtime *s, int64_t chain_id);
 
+/* Report each log that ownership_chain_name() could not look up, and whose ledgers therefore
+ * had no name. Return an exit status, which is `code` if there is no such log. */
+int ownership_report_names(int code);
+
 /* Return true only if it is certain that no named log has the numeric id
  * `chain_id`. Return false if the id of any named log cannot be read. */
 bool ownership_chain_is_orphan(struct bk_runtime *s, int64_t chain_id);

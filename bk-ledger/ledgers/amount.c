@@ -4,6 +4,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/ledger_size.h"
 
+#include "base/saturate.h"
 #include "config/opt/opt.h"
 
 #include <inttypes.h>
@@ -26,8 +27,9 @@ amount_add(struct amount *a, struct bk_runtime *s, int64_t ledger_id)
 	if (size.is_open && !a->is_partial &&
 	    (s->registry == NULL || ledger_size_measure(s, &size) != BK_OK))
 		a->is_partial = true;
-	a->entries += size.entries;
-	a->bytes += size.length;
+	a->is_partial |= size.is_false;
+	bk_add_saturated(&a->entries, size.is_false ? 0 : size.entries);
+	bk_add_saturated(&a->bytes, size.length);
 }
 
 const char *

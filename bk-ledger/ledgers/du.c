@@ -14,11 +14,14 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
+#include "bk-ledger/common/store_error.h"
 #include "bk-ledger/ledgers/disk_usage.h"
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "base/saturate.h"
 #include "bk-ledger/common/rows.h"
+#include "client/core/lost.h"
 #include "config/opt/common.h"
 #include "format/format.h"
 
@@ -50,6 +53,7 @@ struct usage {
 	struct ledger_size size;
 	int64_t disk, ledgers;
 	int copies;
+	enum bk_status damage; /* Why its last entry is unreadable, or BK_OK. */
 };
 
 struct usage_list {
@@ -214,7 +218,9 @@ measure_open(void *arg, size_t i)
 	if (!sh->all[i].size.is_open)
 		return (BK_OK);
 	status = ledger_size_measure(sh->s, &sh->all[i].size);
-	if (status != BK_OK && status != BK_ENOLEDGER) {
+	if (status == BK_ENOENTRY || bk_lost_is_damage(status)) {
+		sh->all[i].damage = status;
+	} else if (status != BK_OK && status != BK_ENOLEDGER) {
 		sh->unmeasured++;
 		sh->why = status;
 	}
@@ -234,6 +240,26 @@ measure_all_open(struct usage_list *sh)
 		    "the sizes omit %zu open ledger(s) that cannot be read: %s",
 		    sh->unmeasured, bk_status_text(sh->why));
 	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "ledgers"));
+}
+
+/* Name each ledger whose size is left out because of a fault of its own, and return an
+ * exit status. */
+static int
+report_damage(const struct usage_list *sh)
+{
+	int code = EX_OK;
+
+	for (size_t i = 0; i < sh->n; i++) {
+		const struct usage *u = &sh->all[i];
+
+		if (u->size.is_false)
+			code = ledger_size_report_false(u->name, u->size.id);
+		else if (u->damage != BK_OK)
+			code = bk_runtime_fail(u->damage,
+			    "the sizes omit ledger %lld",
+			    (long long)u->size.id);
+	}
+	return (code);
 }
 
 /* Sort by log name, with the ledgers outside any named log last. */
@@ -260,9 +286,10 @@ put_totals(struct rows *o, struct usage_list *sh)
 		int64_t stored = 0, length = 0, disk = 0, ledgers = 0;
 
 		for (; i < sh->n && by_log_name(first, &sh->all[i]) == 0; i++) {
-			stored += sh->all[i].size.length * sh->all[i].copies;
-			length += sh->all[i].size.length;
-			disk += sh->all[i].disk;
+			bk_add_saturated(&stored,
+			    sh->all[i].size.length * sh->all[i].copies);
+			bk_add_saturated(&length, sh->all[i].size.length);
+			bk_add_saturated(&disk, sh->all[i].disk);
 			ledgers += sh->all[i].ledgers;
 		}
 		if (first->name != NULL)
@@ -276,9 +303,10 @@ put_totals(struct rows *o, struct usage_list *sh)
 	}
 }
 
-/* Collect the ledgers of a named log, or all ledgers if name is NULL. */
+/* Collect the ledgers of a named log, or all ledgers if name is NULL. A log that only matched a
+ * pattern may have been deleted since. */
 static int
-gather(struct usage_list *sh, const char *name)
+gather(struct usage_list *sh, const char *name, bool is_matched)
 {
 	enum bk_status status;
 	int64_t *ids;
@@ -289,6 +317,9 @@ gather(struct usage_list *sh, const char *name)
 		status = named_log_ledger_ids(sh->s, name, &ids, &n);
 	else
 		status = ledger_list_all(sh->s, &ids, &n);
+	if (status != BK_OK && is_matched &&
+	    store_error(status, SKIP_FORBIDDEN) == BK_OK)
+		return (EX_OK);
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "%s",
 		    name != NULL ? name : "ledgers"));
@@ -385,14 +416,16 @@ command_du(int argc, char **argv)
 		return (code);
 	}
 	if (list.n == 0)
-		status = gather(&sh, NULL);
+		status = ownership_report_names(gather(&sh, NULL, false));
 	for (k = 0; k < (int)list.n; k++) {
 		if (k < argc - i && is_repeated(list.texts, k))
 			continue;
-		code = gather(&sh, list.texts[k]);
+		code = gather(&sh, list.texts[k], k >= argc - i);
 		status = code != EX_OK ? code : status;
 	}
 	if (sh.has_open && (code = measure_all_open(&sh)) != EX_OK)
+		status = code;
+	if ((code = report_damage(&sh)) != EX_OK)
 		status = code;
 	if (opt.disk && (code = measure(&sh)) != EX_OK)
 		status = code;

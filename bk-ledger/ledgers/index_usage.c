@@ -1,6 +1,7 @@
 /* index_usage.c - adds up what the indexes of a log cover and occupy. */
 #include "bk-ledger/ledgers/index_usage.h"
 
+#include "base/saturate.h"
 #include "client/index/index_format.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/ledger/all_ledgers.h"
@@ -28,7 +29,7 @@ add_index(void *arg, struct bk_visit *v)
 	if (bk_index_chain_id(&v->meta) != c->chain.id ||
 	    v->meta.last_entry < 1)
 		return (BK_OK);
-	t->usage->size += v->meta.length;
+	bk_add_saturated(&t->usage->size, v->meta.length);
 	while (t->first_part < c->n &&
 	    c->parts[t->first_part].ledger.position < node->first.position)
 		t->first_part++;
@@ -36,12 +37,13 @@ add_index(void *arg, struct bk_visit *v)
 	     i < c->n && c->parts[i].ledger.position <= node->last.position;
 	     i++) {
 		uint64_t position = c->parts[i].ledger.position;
-
-		t->entries[i] += position == node->last.position ?
+		int64_t end = position == node->last.position ?
 		    node->last.entry + 1 :
 		    c->parts[i].size.entries;
-		t->entries[i] -=
+		int64_t first =
 		    position == node->first.position ? node->first.entry : 0;
+
+		bk_add_saturated(&t->entries[i], end - first);
 	}
 	return (BK_OK);
 }
@@ -62,9 +64,9 @@ add_indexes(struct bk_runtime *s, struct tally *t)
 	}
 	for (size_t i = 0; i < c->n && status == BK_OK; i++)
 		if (c->parts[i].is_indexable)
-			t->usage->indexed +=
+			bk_add_saturated(&t->usage->indexed,
 			    bk_index_source_share(&c->parts[i].source,
-				t->entries[i]);
+				t->entries[i]));
 	free(t->entries);
 	free(ids);
 	return (status);

@@ -3,9 +3,11 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/store_error.h"
 #include "bk-ledger/ledgers/contents.h"
 #include "bk-ledger/ledgers/index_usage.h"
 
+#include "base/saturate.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "connect/private_logs.h"
@@ -128,9 +130,12 @@ put_log(struct rows *o, const struct log *l)
 	int code = EX_OK;
 
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++) {
-		if (p->status == BK_OK) {
-			entries += p->size.entries;
-			length += p->size.length;
+		if (p->status == BK_OK && p->size.is_false) {
+			code = ledger_size_report_false(l->name,
+			    p->ledger.ledger_id);
+		} else if (p->status == BK_OK) {
+			bk_add_saturated(&entries, p->size.entries);
+			bk_add_saturated(&length, p->size.length);
 		} else if (p->status != BK_ENOLEDGER &&
 		    (p->status != BK_ENOENTRY || p->size.is_open)) {
 			code = bk_runtime_fail(p->status,
@@ -192,10 +197,11 @@ needed_detail(const struct rows *o)
 	return (CONTENTS_LIST);
 }
 
-/* `listed` is true if the names come from the metadata store, so that a missing
- * log was only deleted meanwhile. */
+/* The first `ngiven` names are operands. The others come from the metadata store, so it is
+ * no error if such a log has been deleted meanwhile, or is hidden from this key. */
 static int
-list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
+list_logs(struct bk_runtime *s, const char *const *names, size_t n,
+    size_t ngiven)
 {
 	struct log *logs = calloc(n + 1, sizeof(*logs));
 	int code = EX_OK, one;
@@ -213,7 +219,10 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n, bool listed)
 		code = bk_runtime_fail(status, "cannot examine the named logs");
 	reveal_index_columns(logs, n);
 	for (struct log *l = logs; l < logs + n; l++) {
-		if (status == BK_OK && (l->status != BK_ENONAME || !listed)) {
+		bool is_skipped = l >= logs + ngiven && l->status != BK_OK &&
+		    store_error(l->status, SKIP_FORBIDDEN) == BK_OK;
+
+		if (status == BK_OK && !is_skipped) {
 			one = l->status == BK_OK ?
 			    put_log(o, l) :
 			    bk_runtime_fail(l->status, "%s", l->name);
@@ -254,7 +263,7 @@ command_logs(int argc, char **argv)
 		if ((code = operands_select(&list, s, argv + i, argc - i,
 			 &match)) == EX_OK)
 			code = list_logs(s, (const char *const *)list.texts,
-			    list.n, i == argc);
+			    list.n, (size_t)(argc - i));
 		operands_fini(&list);
 		return (code);
 	}
@@ -262,7 +271,7 @@ command_logs(int argc, char **argv)
 		return (bk_runtime_fail(status, "cannot list the named logs"));
 	if (rows_is_table(&style) && bk_private_logs_are_hidden())
 		bk_private_logs_report(s);
-	code = list_logs(s, names.children, names.nchildren, true);
+	code = list_logs(s, names.children, names.nchildren, 0);
 	bk_node_fini(&names);
 	return (code);
 }

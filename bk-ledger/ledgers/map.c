@@ -16,18 +16,20 @@
  */
 #include "bk-ledger/ledgers/map.h"
 
+#include "bk-ledger/common/ledger_size.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/repair/check/replica_check.h"
 
+#include "client/ledger/possible_size.h"
 #include "env/fiber.h"
+#include "meta/ledger/tree.h"
 #include "tool/progress.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sysexits.h>
 
 #define WIDTH 79
 #define LABEL_MAX 24
@@ -60,6 +62,7 @@ struct map {
 	int copies[WIDTH];   /* Lowest replica count per column, or -1. */
 	bool unknown[WIDTH]; /* A bookie of the column did not respond. */
 	bool lacks, has_unknown;
+	int code; /* The exit status for the ledgers that the map omits. */
 };
 
 /* Check the replicas of one ledger, and append the result to m->parts. */
@@ -73,6 +76,11 @@ check_ledger(struct bk_runtime *s, struct map *m, int64_t ledger_id)
 
 	if (status != BK_OK)
 		return (status);
+	if (found->lac >= BK_LEDGER_SIZE_MAX - m->entries) {
+		check_result_free(found);
+		m->code = ledger_size_report_false(NULL, ledger_id);
+		return (BK_OK);
+	}
 	m->parts[m->nparts++] = (struct part){found, m->entries};
 	m->entries += found->lac + 1;
 	return (BK_OK);
@@ -96,10 +104,15 @@ check_ledgers(struct bk_runtime *s, struct map *m, const int64_t *ids, size_t n)
 		status = BK_ENOMEM;
 	for (size_t i = 0; i < n && status == BK_OK; now.n = ++i) {
 		status = check_ledger(s, m, ids[i]);
-		/* Skip a ledger that truncation deleted after the log's ledgers
-		 * were listed. */
-		if (status == BK_ENOLEDGER && m->target->is_name)
-			status = BK_OK;
+		if (!m->target->is_name || status == BK_ECANCELED ||
+		    bk_response_lost(status))
+			continue;
+		/* Truncation may have deleted the ledger since it was listed. */
+		if (status != BK_OK && status != BK_ENOLEDGER)
+			m->code = bk_runtime_fail(status,
+			    "%s: the map omits ledger %" PRId64,
+			    m->target->text, ids[i]);
+		status = BK_OK;
 	}
 	bk_progress_free(progress);
 	return (status);
@@ -348,7 +361,7 @@ map_show(struct bk_runtime *s, const struct bk_operand *t)
 	free(m.parts);
 	free(m.rows);
 	if (status == BK_OK)
-		return (EX_OK);
+		return (m.code);
 	return (
 	    bk_runtime_fail(status, t->is_name ? "%s" : "ledger %s", t->text));
 }

@@ -12,9 +12,11 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/store_error.h"
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log/log.h"
+#include "base/saturate.h"
 #include "client/clock/age_clock.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
@@ -126,6 +128,10 @@ preview_log(struct bk_runtime *s, const struct bk_operand *t)
 	struct bk_chain stored;
 	enum bk_status status = named_log_chain(s, t->text, &stored);
 
+	/* update_log() changes no log that is gone or undecodable. */
+	if (status != BK_OK &&
+	    store_error(status, SKIP_CORRUPT | SKIP_NEWER) == BK_OK)
+		return (EX_OK);
 	if (status == BK_OK)
 		status = measure_loss(s, t->text, &stored, &a);
 	if (status != BK_OK)
@@ -136,8 +142,8 @@ preview_log(struct bk_runtime *s, const struct bk_operand *t)
 		bk_log(BK_LOG_WARNING, "%s: the new limits %s delete %s",
 		    t->text, opt.dry_run ? "would" : "will", amount_text(&a));
 	selected.ledgers += a.ledgers;
-	selected.entries += a.entries;
-	selected.bytes += a.bytes;
+	bk_add_saturated(&selected.entries, a.entries);
+	bk_add_saturated(&selected.bytes, a.bytes);
 	selected.is_partial |= a.is_partial || status != BK_OK;
 	if (selected.is_partial && uncounted == NULL)
 		uncounted = t->text;
@@ -154,6 +160,26 @@ needs_preview(void)
 	    (opt.dry_run || needs_confirmation() || bk_announces()));
 }
 
+/* The number of logs that only a pattern has selected. They follow the operands. */
+static int nmatched;
+
+/* A log that only matched a pattern may have been deleted since. */
+static int
+exit_status(const struct bk_operand *t, enum bk_status status)
+{
+	if (status == BK_OK || (status == BK_ENONAME && t->nlater < nmatched))
+		return (EX_OK);
+	return (bk_runtime_fail(status, "%s", t->text));
+}
+
+static int
+check_readable(struct bk_runtime *s, const struct bk_operand *t)
+{
+	struct bk_chain chain;
+
+	return (exit_status(t, named_log_chain(s, t->text, &chain)));
+}
+
 static int
 update_log(struct bk_runtime *s, const struct bk_operand *t)
 {
@@ -162,7 +188,7 @@ update_log(struct bk_runtime *s, const struct bk_operand *t)
 	struct bk_age_clock clock;
 
 	if (status != BK_OK)
-		return (bk_runtime_fail(status, "%s", t->text));
+		return (exit_status(t, status));
 	/* A jump of the clock is noticed only after a first reading. */
 	if (opt.settings.keep_time > 0)
 		(void)bk_age_clock_read(&s->tree, s->client.embedded,
@@ -190,7 +216,7 @@ update_all(struct bk_runtime *s, char **names, int n)
 		return (suggest_create(report_no_cluster(n, names)));
 	if (!opt.dry_run)
 		rights_for_operands(s, BK_INTENT_MANAGE, names, n);
-	status = bk_operands_check(s, names, n, bk_operand_exists);
+	status = bk_operands_check_exist(s, names, n - nmatched);
 	if (status == EX_OK && needs_preview())
 		status = bk_operands_check(s, names, n, preview_log);
 	if (status == EX_OK && uncounted != NULL && cannot_confirm())
@@ -200,8 +226,9 @@ update_all(struct bk_runtime *s, char **names, int n)
 			"delete the oldest entries of" :
 			"change the limits of",
 		    names, n, amount_text(&selected));
-	if (status == EX_OK && !opt.dry_run)
-		status = bk_operands_apply(s, names, n, update_log);
+	if (status == EX_OK)
+		status = bk_operands_apply(s, names, n,
+		    opt.dry_run ? check_readable : update_log);
 	return (suggest_create(status));
 }
 
@@ -247,8 +274,10 @@ command_set(int argc, char **argv)
 	/* Only the bookies know the size of an open ledger. */
 	s = connect_cluster(needs_preview() ? NEED_REGISTRY : NEED_STORE);
 	if ((status = operands_select(&list, s, argv + i, argc - i,
-		 &opt.match)) == EX_OK)
+		 &opt.match)) == EX_OK) {
+		nmatched = (int)list.n - (argc - i);
 		status = update_all(s, list.texts, (int)list.n);
+	}
 	operands_fini(&list);
 	return (status);
 }

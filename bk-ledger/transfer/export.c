@@ -222,6 +222,11 @@ survey(struct export *x, const struct log_contents *c)
 			    "%s: skipping ledger %" PRId64 ", which expired "
 			    "after the metadata was backed up",
 			    x->name, p->ledger.ledger_id);
+		} else if (p->status == BK_EBADMETA) {
+			(void)bk_runtime_fail(p->status,
+			    "%s: skipping ledger %" PRId64, x->name,
+			    p->ledger.ledger_id);
+			x->has_gap = true;
 		} else if (p->status != BK_ENOLEDGER) {
 			return (report(x, p, p->status));
 		} else if (!was_truncated(x, p)) {

@@ -57,15 +57,34 @@ look_up(struct bk_runtime *s, const struct bk_operand *t)
 	return (status);
 }
 
-int
-bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
+static int
+report_look_up(const struct bk_operand *t, enum bk_status status)
 {
-	enum bk_status status = look_up(s, t);
-
 	if (status == BK_OK)
 		return (EX_OK);
 	return (bk_runtime_fail(status, "%s%s", t->is_name ? "" : "ledger ",
 	    t->text));
+}
+
+int
+bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
+{
+	return (report_look_up(t, look_up(s, t)));
+}
+
+/* Damaged metadata is no mistake in the command, so it must not stop the other operands. */
+static bool
+is_undecodable(enum bk_status status)
+{
+	return (status == BK_EBADMETA || status == BK_ENEWER);
+}
+
+static int
+check_present(struct bk_runtime *s, const struct bk_operand *t)
+{
+	enum bk_status status = look_up(s, t);
+
+	return (is_undecodable(status) ? EX_OK : report_look_up(t, status));
 }
 
 struct calls {
@@ -145,7 +164,7 @@ bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
 int
 bk_operands_check_exist(struct bk_runtime *s, char *const *operands, int n)
 {
-	int status = bk_operands_overlap(s, operands, n, bk_operand_exists);
+	int status = bk_operands_overlap(s, operands, n, check_present);
 
 	if (status != EX_OK)
 		report_refusal(n);
@@ -186,6 +205,7 @@ struct selection {
 	struct calls checks;
 	char **operands; /* The first `n` have passed the check. */
 	int n;
+	int damage; /* The exit status for an operand with undecodable metadata, or 0. */
 };
 
 /* Return the exit status of a failure that stops the removal, or 0. */
@@ -199,6 +219,12 @@ select_operand(void *arg, int i)
 
 	if (code == EX_NOINPUT && can_skip(chosen->checks.s, &t))
 		return (EX_OK);
+	if (code == bk_status_exit(BK_EBADMETA) ||
+	    (code == bk_status_exit(BK_ENEWER) && chosen->checks.s != NULL &&
+		look_up(chosen->checks.s, &t) == BK_ENEWER)) {
+		chosen->damage = code;
+		return (EX_OK);
+	}
 	if (code != EX_OK)
 		return (code);
 	bk_overlap_await_turn();
@@ -211,11 +237,14 @@ int
 bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
     bk_operand_fn *check)
 {
-	struct selection chosen = {{s, operands, *n, check}, operands, 0};
+	struct selection chosen = {{s, operands, *n, check},
+	    .operands = operands};
 	int given = *n,
 	    refusal = overlap(&chosen.checks, select_operand, &chosen);
 
 	*n = chosen.n;
+	if (refusal == EX_OK && chosen.damage != EX_OK)
+		return (chosen.damage);
 	if (refusal == EX_OK)
 		return (*n < given ? EX_NOINPUT : EX_OK);
 	*n = 0;

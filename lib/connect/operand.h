@@ -42,7 +42,8 @@ int bk_operands_overlap(struct bk_runtime *s, char *const *operands, int n,
  * failure, also report that the other operands were left unchanged. */
 int bk_operands_check(struct bk_runtime *s, char *const *operands, int n,
     bk_operand_fn *check);
-/* Like bk_operands_check() with bk_operand_exists(), but overlap the requests. */
+/* Like bk_operands_check() with bk_operand_exists(), but overlap the requests. An operand
+ * with undecodable metadata passes, and is left for the caller to report. */
 int bk_operands_check_exist(struct bk_runtime *s, char *const *operands, int n);
 /* Report an error and return EX_USAGE if a removal would skip an operand of the command
  * line that looks like an option or a limit. Otherwise return 0. */
@@ -50,7 +51,8 @@ int bk_operands_check_misplaced(struct bk_runtime *s, char *const *operands,
     int n);
 /* Like bk_operands_check(), for a removal, and with overlapping calls. Move the
  * operands to be removed to the front, and set *n to their number. A missing operand is
- * left out and makes the result EX_NOINPUT. Any other failure sets *n to 0. */
+ * left out and makes the result EX_NOINPUT. One with undecodable metadata is left out too,
+ * with the exit status of its check. Any other failure sets *n to 0. */
 int bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
     bk_operand_fn *check);
 

@@ -165,10 +165,12 @@ wipe() {
 	[[ $output = *'nothing to wipe'* ]]
 }
 
-@test "truncate --size does not prompt if it cannot measure a ledger" {
+@test "truncate --size takes a ledger that it cannot measure for empty" {
 	tree-check "$BK_CLUSTER" corrupt "$(printf /00/0000/L%04d $((first + 1)))"
-	run ! expect -c 'spawn bk-ledger truncate --size 1B log; expect y/N; exit [lindex [wait] 3]'
-	[[ $output = *'unreadable metadata'* && $output != *y/N* ]]
+	prompt bk-ledger truncate --size 1B log
+	grep -q ' 0 ledgers' prompt.out
+	confirm 76
+	grep -q 'unreadable metadata' prompt.out
 	[ "$(bk-read "$first")" = one ]
 }
 
