@@ -30,6 +30,7 @@ struct renaming {
 	const char *old, *new;
 	bool is_dry;
 	int64_t ledger_id; /* The ledger that is being changed, or -1. */
+	int corrupt_code;  /* The exit status for a ledger that was left out. */
 };
 
 /* Store a copy of the old cookie under the new id. */
@@ -161,8 +162,11 @@ change_ledger(void *arg, struct bk_visit *v)
 	enum bk_status status = v->status;
 
 	r->ledger_id = v->id;
+	if (status == BK_EBADMETA)
+		r->corrupt_code =
+		    bk_runtime_fail(status, "ledger %" PRId64, v->id);
 	if (status != BK_OK || !bk_ledger_meta_has_bookie(&v->meta, r->old))
-		return (status);
+		return (BK_OK);
 	if (r->is_dry)
 		(void)printf("%" PRId64 "\n", v->id);
 	else
@@ -178,14 +182,14 @@ change_ledgers(struct renaming *r)
 	    bk_all_ledgers_visit(&r->runtime->tree, change_ledger, r);
 
 	return (status == BK_OK ?
-		EX_OK :
+		r->corrupt_code :
 		bk_runtime_fail(status, "ledger %" PRId64, r->ledger_id));
 }
 
 int
 rename_bookie(struct bk_runtime *s, const char *old, const char *new, bool dry)
 {
-	struct renaming r = {s, old, new, dry, -1};
+	struct renaming r = {s, old, new, dry, -1, EX_OK};
 	const char *const ids[] = {old, new};
 	enum bk_status status;
 

@@ -44,6 +44,8 @@ struct retirement {
 	 * ledger whose metadata may have been lost. */
 	bool may_erase;
 	bool flag_cleared; /* Another process has cancelled the retirement. */
+	bool waits;        /* The command moves the ledgers itself. */
+	int corrupt_code; /* The exit status for a ledger that could not be marked. */
 };
 
 /* The signal that has interrupted the command, or 0. */
@@ -117,24 +119,38 @@ dry_run(struct retirement *r)
 	size_t n;
 	int code = retire_list_ledgers(r->runtime, r->bookie, &ids, &n);
 
-	for (size_t i = 0; code == EX_OK && i < n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		(void)printf("%" PRId64 "\n", ids[i]);
 		rate_plan_add_replica(&plan, ids[i], r->bookie);
 	}
 	rate_plan_report(&plan);
 	free(ids);
 	r->check.severity = BK_LOG_WARNING;
-	if (code == EX_OK)
+	if (code == EX_OK || n > 0)
 		(void)retire_check(r->runtime, &r->check);
 	return (code);
+}
+
+static void
+report_corrupt(void *arg, int64_t ledger_id)
+{
+	struct retirement *r = arg;
+
+	r->corrupt_code =
+	    bk_runtime_fail(BK_EBADMETA, "ledger %" PRId64, ledger_id);
 }
 
 /* Mark the bookie's ledgers as under-replicated, so that running repair
  * services copy them to other bookies. */
 static enum bk_status
-mark_all(struct bk_runtime *s, const char *bookie)
+mark_all(struct retirement *r)
 {
-	struct audit_options o = {.only = bookie, .now_ms = bk_wall_ms()};
+	struct bk_runtime *s = r->runtime;
+	/* move_ledgers() reports the corrupt ledgers too. */
+	struct audit_options o = {.only = r->bookie,
+	    .now_ms = bk_wall_ms(),
+	    .unreadable = r->waits ? NULL : report_corrupt,
+	    .arg = r};
 	enum bk_status status = bk_underrep_open(&s->tree);
 	struct audit_result result;
 
@@ -165,12 +181,16 @@ move_ledgers(struct retirement *r)
 		int64_t *ids;
 		size_t n;
 		int code = retire_list_ledgers(r->runtime, r->bookie, &ids, &n);
+		int moved = EX_OK;
 
-		if (code == EX_OK && must_stop(r))
-			code = EX_TEMPFAIL;
-		if (code == EX_OK && n > 0)
-			code = repair_batch_run(r->runtime, ids, n, &o);
+		/* An unreadable ledger may need the bookie, but the others can move. */
+		if (must_stop(r))
+			moved = EX_TEMPFAIL;
+		else if (n > 0)
+			moved = repair_batch_run(r->runtime, ids, n, &o);
 		free(ids);
+		if (moved != EX_OK)
+			return (moved);
 		if (code != EX_OK || n == 0)
 			return (code);
 	}
@@ -329,8 +349,7 @@ begin(struct retirement *r, unsigned flag)
 	 * stays. */
 	if ((code = retire_check(s, &r->check)) != EX_OK)
 		return (code);
-	if (flag == BK_ADMIN_FLAG_RETIRE &&
-	    (status = mark_all(s, r->bookie)) != BK_OK)
+	if (flag == BK_ADMIN_FLAG_RETIRE && (status = mark_all(r)) != BK_OK)
 		return (bk_runtime_fail(status, "bookie %s", r->bookie));
 	return (must_stop(r) ? EX_TEMPFAIL : EX_OK);
 }
@@ -382,7 +401,8 @@ retire_bookie(struct bk_runtime *s, const char *bookie,
 	struct retirement r = {.runtime = s,
 	    .bookie = bookie,
 	    .check = {bookie, o->force, BK_LOG_ERROR},
-	    .rate = o->rate};
+	    .rate = o->rate,
+	    .waits = o->wait};
 	enum bk_status status;
 	unsigned flags;
 	int code;
@@ -417,5 +437,5 @@ retire_bookie(struct bk_runtime *s, const char *bookie,
 		(void)signal(caught, SIG_DFL);
 		(void)raise(caught);
 	}
-	return (code);
+	return (code != EX_OK ? code : r.corrupt_code);
 }

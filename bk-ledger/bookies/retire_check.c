@@ -15,6 +15,7 @@
 #include "client/core/lost.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/chain/index_nodes.h"
+#include "meta/ledger/all_ledgers.h"
 #include "quorum/quorum.h"
 #include "tool/progress.h"
 
@@ -45,10 +46,12 @@ struct scan {
 	 * to the front. */
 	int64_t *ids;
 	size_t n;
-	/* The highest ledger id in the cluster, or -1. If no setting, named log
+	/* The highest id of a readable ledger, or -1. If no setting, named log
 	 * or hub shows how many bookies writers need, that ledger's ensemble
 	 * size is assumed. */
 	int64_t newest;
+	bool skips_corrupt; /* Undecodable metadata is not an error. */
+	int code;           /* The exit status of the latest error. */
 
 	/* The members below serve to check that the remaining bookies can take
 	 * over the ledgers. They are unused if `loads` is NULL, which means
@@ -156,11 +159,9 @@ assess_fragment(struct scan *scan, int64_t id, const struct bk_ledger_meta *m,
 }
 
 static void
-visit_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
+assess_ledger(struct scan *scan, int64_t id, const struct bk_ledger_meta *m)
 {
-	struct scan *scan = arg;
-
-	scan->progress.n++;
+	scan->newest = id;
 	if (!bk_ledger_meta_needs_bookie(m, scan->bookie))
 		return;
 	scan->ids[scan->n++] = id;
@@ -172,6 +173,22 @@ visit_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 			assess_fragment(scan, id, m, i);
 	if (m->state == BK_LEDGER_CLOSED)
 		disk_usage_add(&scan->disk, id, m, 0);
+}
+
+static enum bk_status
+visit_ledger(void *arg, struct bk_visit *v)
+{
+	struct scan *scan = arg;
+	bool is_skipped = v->status == BK_ENOLEDGER ||
+	    (v->status == BK_EBADMETA && scan->skips_corrupt);
+
+	scan->progress.n++;
+	if (v->status == BK_OK)
+		assess_ledger(scan, v->id, &v->meta);
+	else if (!is_skipped)
+		scan->code =
+		    bk_runtime_fail(v->status, "ledger %" PRId64, v->id);
+	return (BK_OK);
 }
 
 static int
@@ -186,18 +203,19 @@ scan_ledgers(struct bk_runtime *s, struct scan *scan)
 	struct bk_progress *progress;
 	size_t n;
 	enum bk_status status = ledger_list_all(s, &scan->ids, &n);
-	int code;
 
 	if (status != BK_OK)
 		return (bk_runtime_fail(status,
 		    "cannot list the ledgers to find those stored on the "
 		    "bookie"));
-	scan->newest = n > 0 ? scan->ids[n - 1] : -1;
+	scan->newest = -1;
 	scan->progress.total = n;
 	progress = bk_progress_new(s->loop, &work);
-	code = ledger_read_each(s, scan->ids, n, visit_ledger, scan);
+	status = bk_ledgers_visit(&s->tree, scan->ids, n, visit_ledger, scan);
 	bk_progress_free(progress);
-	return (code);
+	return (status == BK_OK ?
+		scan->code :
+		bk_runtime_fail(status, "cannot read ledger metadata"));
 }
 
 int
@@ -359,6 +377,7 @@ retire_check(struct bk_runtime *s, const struct retire_check *c)
 {
 	struct scan scan = {.bookie = c->bookie,
 	    .is_down = bk_registry_find(s->registry, c->bookie) == NULL,
+	    .skips_corrupt = true,
 	    .no_spare = -1,
 	    .no_source = -1};
 	enum bk_status status = bookie_list_read_all(s, &scan.bookies);

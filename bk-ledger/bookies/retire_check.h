@@ -19,7 +19,8 @@ struct retire_check {
  * Check that the cluster can do without the bookie. The other writable bookies
  * must be able to take all its ledgers, must have the disk space for them, and
  * must be enough for the ensemble sizes in use. Log the first check that fails,
- * and return an exit status. Nothing is changed.
+ * and return an exit status. Nothing is changed. A ledger with corrupt metadata does
+ * not fail the check, so that the others can move.
  */
 int retire_check(struct bk_runtime *s, const struct retire_check *c);
 
@@ -37,7 +38,8 @@ int retire_check_held(struct bk_runtime *s, const struct retire_check *c,
 void retire_check_read_only(struct bk_runtime *s, const char *bookie);
 
 /* List the ledgers that depend on the bookie, in ascending order, and return an
- * exit status. The caller frees *ids, even after a failure. */
+ * exit status. A ledger whose metadata is unreadable is an error, but the others are still
+ * listed. The caller frees *ids, even after a failure. */
 int retire_list_ledgers(struct bk_runtime *s, const char *bookie, int64_t **ids,
     size_t *n);
 

@@ -225,8 +225,8 @@ has_expired(struct bk_runtime *s, struct bk_named_log_reader *log, int64_t id)
 	return (expired);
 }
 
-int64_t
-restored_first_survivor(struct bk_runtime *s, const char *name)
+static int64_t
+first_survivor(struct bk_runtime *s, const char *name)
 {
 	struct bk_named_log_reader *log;
 	struct bk_named_log_ledger at;
@@ -242,4 +242,20 @@ restored_first_survivor(struct bk_runtime *s, const char *name)
 			survivor = at.ledger_id;
 	bk_named_log_reader_free(log);
 	return (survivor);
+}
+
+bool
+restored_is_expired(struct bk_runtime *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m, struct restored_survivor *survivor)
+{
+	struct bk_bytes name = bk_ledger_log_name(m);
+
+	if (name.len == 0)
+		return (false);
+	if (!bk_bytes_equal(name, bk_text_bytes(survivor->log))) {
+		(void)snprintf(survivor->log, sizeof(survivor->log), "%.*s",
+		    (int)name.len, (const char *)name.data);
+		survivor->id = first_survivor(s, survivor->log);
+	}
+	return (ledger_id < survivor->id);
 }

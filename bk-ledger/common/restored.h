@@ -10,6 +10,7 @@
 #define LEDGER_RESTORED_H
 
 #include "connect/runtime.h"
+#include "meta/chain/chain.h"
 
 /* Return the encoded ledger metadata `data` with the custom key BK_RESTORED_KEY
  * added if `marked` is true, or removed if it is false. The key shows that the
@@ -34,9 +35,17 @@ enum bk_status restored_unmark(struct bk_runtime *s, int64_t ledger_id);
  * all entries as lost in the metadata, and print that on standard output.
  * Otherwise do nothing. */
 enum bk_status restored_give_up(struct bk_runtime *s, int64_t ledger_id);
-/* Return the id of the ledger that follows those at the start of the log which
- * have expired since the backup, or -1 if there are none. The last ledger does
- * not count as expired, because it cannot be truncated. */
-int64_t restored_first_survivor(struct bk_runtime *s, const char *name);
+
+/* The log that was examined last, and its first ledger after the expired ones, or -1. */
+struct restored_survivor {
+	char log[BK_NAME_MAX + 1];
+	int64_t id;
+};
+
+/* Return whether a restore has brought back a ledger that retention had deleted.
+ * Truncating the log before *survivor, which starts zeroed, then removes it. Declaring its
+ * entries lost instead would make every reader of the log exit 1. */
+bool restored_is_expired(struct bk_runtime *s, int64_t ledger_id,
+    const struct bk_ledger_meta *m, struct restored_survivor *survivor);
 
 #endif

@@ -75,11 +75,8 @@ struct checking {
 	size_t n;
 	/* If true, a ledger that does not exist is an error. */
 	bool must_exist;
-	/* The log that is_expired() examined last, and what it found. */
-	char log[BK_NAME_MAX + 1];
-	int64_t survivor;
-	/* A bookie did not respond to a search, so further searches are skipped. */
-	bool skips_search;
+	struct restored_survivor survivor;
+	bool skips_search; /* See replica_search_finds(). */
 };
 
 /* Return the range of entries that covers all missing replicas of a fragment. */
@@ -166,24 +163,6 @@ describe(const struct check_result *c, const struct fragment *f)
 	return (p);
 }
 
-/* Return whether a restore has brought back a ledger that retention had deleted.
- * Truncating k->log before k->survivor then removes it. Declaring its entries
- * lost instead would make every reader of the log exit 1. */
-static bool
-is_expired(struct checking *k, const struct slot *slot)
-{
-	struct bk_bytes name = bk_ledger_log_name(&slot->result->meta);
-
-	if (name.len == 0)
-		return (false);
-	if (!bk_bytes_equal(name, bk_text_bytes(k->log))) {
-		(void)snprintf(k->log, sizeof(k->log), "%.*s", (int)name.len,
-		    (const char *)name.data);
-		k->survivor = restored_first_survivor(k->runtime, k->log);
-	}
-	return (slot->ledger_id < k->survivor);
-}
-
 /* Set the cells that count the copies and name the bookies. `f` may be NULL. */
 static void
 put_copies(struct rows *out, const struct check_result *c,
@@ -241,10 +220,12 @@ report_problem(struct checking *k, const struct slot *slot,
 		(void)snprintf(text, sizeof(text),
 		    "mend: bk-ledger replicate %s%s", k->deep ? "--deep " : "",
 		    operand);
-	else if (p.remedy == GIVE_UP && is_expired(k, slot))
+	else if (p.remedy == GIVE_UP &&
+	    restored_is_expired(k->runtime, slot->ledger_id, &c->meta,
+		&k->survivor))
 		(void)snprintf(text, sizeof(text),
 		    "expired: bk-ledger truncate --before %" PRId64 " %s",
-		    k->survivor, k->log);
+		    k->survivor.id, k->survivor.log);
 	else if (p.remedy == START_BOOKIES && has_unknown)
 		(void)snprintf(text, sizeof(text),
 		    "restart these bookies, then: bk-ledger check %s", operand);
@@ -259,28 +240,6 @@ report_problem(struct checking *k, const struct slot *slot,
 	rows_emit(k->out);
 }
 
-/* Return whether a repair would find the entry on a bookie that is not listed for it. */
-static bool
-is_elsewhere(struct checking *k, const struct slot *slot,
-    const struct fragment *f, int64_t entry)
-{
-	struct replica_search s = {.c = &k->runtime->client,
-	    .ledger_id = slot->ledger_id,
-	    .checked = slot->result,
-	    .fragment = f,
-	    .entry = entry};
-	bool is_found;
-
-	if (k->skips_search || slot->result->meta.state != BK_LEDGER_CLOSED ||
-	    check_result_has_unknown(slot->result))
-		return (false);
-	is_found =
-	    replica_search_run(&s) == BK_OK && replica_search_has_entry(&s);
-	k->skips_search = replica_search_first_failed(&s) != NULL;
-	replica_search_fini(&s);
-	return (is_found);
-}
-
 /* Report a faulty fragment. If it may have further entries that no responding bookie
  * has received, those get a row of their own. */
 static void
@@ -292,7 +251,9 @@ report_fragment(struct checking *k, const struct slot *slot,
 	    fragment_end_is_unreachable(c, f);
 	struct problem p = describe(c, f);
 
-	if (p.remedy != REPLICATE && is_elsewhere(k, slot, f, p.range.first))
+	if (p.remedy != REPLICATE &&
+	    replica_search_finds(&k->runtime->client, slot->ledger_id, c, f,
+		p.range.first, &k->skips_search))
 		p.remedy = REPLICATE;
 	/* A repair cannot help once its recovery of the ledger is stuck. */
 	if (!has_hidden_end ||

@@ -21,6 +21,7 @@
 #include "bk-ledger/repair/check/check_queue.h"
 #include "bk-ledger/repair/check/exposure.h"
 #include "bk-ledger/status/few_copies.h"
+#include "bk-ledger/status/lost_ledgers.h"
 #include "bk-ledger/status/repair_cause.h"
 
 #include "base/os/clock.h"
@@ -113,12 +114,13 @@ list_slow(const struct bookie_list *l, const char *ids[SLOW_MAX])
 }
 
 /* Check the replicas of the ledgers, newest first, and store the results in
- * `verdicts`, `causes`, `few` and `exposed`. Return whether an error or the time limit
- * left a ledger unchecked. A gate's client that may monitor but not read has no error. */
+ * `verdicts`, `causes`, `named`, `few` and `exposed`. Return whether an error or the time
+ * limit left a ledger unchecked. A gate's client that may monitor but not read has no
+ * error. */
 static bool
 check_ledgers(const struct survey *v, enum verdict *verdicts,
-    struct repair_causes *causes, struct few_copies *few,
-    size_t exposed[EXPOSURE_NONE + 1])
+    struct repair_causes *causes, struct lost_ledgers *named,
+    struct few_copies *few, size_t exposed[EXPOSURE_NONE + 1])
 {
 	struct bk_env *env = v->runtime->env;
 	int64_t deadline = bk_now(env) + CHECK_TIMEOUT;
@@ -156,6 +158,8 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 		    verdicts[at] != INTACT && verdicts[at] != EXPENDABLE;
 		if (verdicts[at] == UNDER_REPLICATED)
 			repair_causes_add(causes, v->ledgers[at], c);
+		if (verdicts[at] == NO_COPY)
+			lost_ledgers_consider(named, v->ledgers[at], c);
 		if (status == BK_OK)
 			few_copies_add(few, &c->meta);
 		if (status == BK_OK &&
@@ -216,6 +220,7 @@ check_replicas(struct survey *v)
 	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
 	size_t checked = 0, n = 0, lost = 0, exposed[EXPOSURE_NONE + 1] = {0};
 	struct few_copies few = {.survey = v};
+	struct lost_ledgers named = {.survey = v};
 	struct repair_causes causes;
 	enum bk_status status;
 	bool failed;
@@ -224,7 +229,7 @@ check_replicas(struct survey *v)
 		free(verdicts);
 		return (BK_ENOMEM);
 	}
-	failed = check_ledgers(v, verdicts, &causes, &few, exposed);
+	failed = check_ledgers(v, verdicts, &causes, &named, &few, exposed);
 	repair_causes_fini(&causes);
 	status = add_marks(v, verdicts);
 	for (size_t i = 0; i < v->nledgers; i++) {
@@ -254,9 +259,11 @@ check_replicas(struct survey *v)
 	few_copies_report(&few);
 	few_copies_fini(&few);
 	note_exposed(h, exposed);
-	if (lost > 0) {
+	lost_ledgers_report(&named);
+	if (lost > named.n) {
 		health_problem(h, HEALTH_REPLICAS,
-		    "%zu ledger(s) have entries with no available copy", lost);
+		    "%zu ledger(s) have entries with no available copy",
+		    lost - named.n);
 		health_fix_ledger(h, "check", NULL,
 		    "prints the remedy for each ledger");
 	}

@@ -267,6 +267,7 @@ discard_results(struct replica_check *k)
 		bk_env_cancel(k->c->env, &k->bookies[i].ticket);
 		bk_scan_free(k->bookies[i].scan);
 		bk_runs_fini(&k->bookies[i].have);
+		held_entries_fini(&k->bookies[i].held);
 	}
 	free(k->bookies);
 	free(k->bookie_index);
@@ -293,6 +294,10 @@ find_or_add_bookie(struct replica_check *k, const char *id)
 	b = &k->bookies[k->nbookies];
 	b->id = id;
 	b->check = k;
+	b->held = (struct held_entries){.c = k->c,
+	    .ledger_id = k->ledger_id,
+	    .quorum = &k->result->quorum,
+	    .bookie = id};
 	b->reads_all = k->options.deep;
 	b->lost = !candidates->known(candidates->arg, id) ||
 	    bk_is_among(id, k->options.avoid, k->options.navoid);
@@ -342,9 +347,9 @@ init_fragments(struct replica_check *k)
 		f->fragment_index = i;
 		f->first = r->meta.fragments[i].first_entry;
 		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
-		f->last = is_last(r, i) ?
-		    r->lac :
-		    r->meta.fragments[i + 1].first_entry - 1;
+		f->last = f->closed ?
+		    fragment_of_closed(&r->meta, i, NULL).last :
+		    r->lac;
 		for (p = 0; p < r->meta.ensemble_size; p++)
 			init_member(k, i, p);
 	}

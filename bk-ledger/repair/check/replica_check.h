@@ -139,7 +139,8 @@ struct replica_check_options {
 	void *arg;
 };
 
-/* Describe a fragment of a closed ledger, with `members` as the state of its bookies. */
+/* Describe a closed fragment, with `members` as the state of its bookies. It never extends
+ * beyond the last entry of a closed ledger. */
 struct fragment fragment_of_closed(const struct bk_ledger_meta *m, size_t index,
     struct member_check *members);
 /* Return whether the bookie at this ensemble position should store the entry

@@ -9,6 +9,7 @@
  * An entry between two absent probes counts as missing even if the bookie has
  * it, which merely makes a repair copy it again. No entry is skipped unless
  * another bookie has it, so that no entry is wrongly reported as unreadable.
+ * Without such a bookie, and in a deep check, held_entries.h ends a very long gap.
  */
 #include "bk-ledger/repair/check/replica_check_impl.h"
 
@@ -45,6 +46,22 @@ has_intact_replicas(const struct replica_check *k, const struct fragment *f)
 	return (true);
 }
 
+static void
+skip_long_gap(struct replica_check_bookie *b, int64_t entry)
+{
+	struct replica_check *k = b->check;
+	size_t index = bk_ledger_meta_find_fragment(&k->result->meta, entry);
+	struct bk_run rest = {entry + 1, k->result->fragments[index].last};
+	enum bk_status status =
+	    held_entries_next(&b->held, b->gap.length, rest, &b->next);
+
+	if (status != BK_OK)
+		k->failure = status;
+	replica_check_record_gap(k, index, replica_check_position(b, index),
+	    rest.first, b->next - 1);
+	b->gap.length += b->next - rest.first;
+}
+
 void
 replica_check_gap_note(struct replica_check_bookie *b, int64_t entry,
     enum bk_status status)
@@ -54,9 +71,14 @@ replica_check_gap_note(struct replica_check_bookie *b, int64_t entry,
 	const struct fragment *f;
 
 	g->misses = is_absent(status) ? g->misses + 1 : 0;
+	g->length = is_absent(status) || status == BK_EIO ? g->length + 1 : 0;
+	if (g->length >= HELD_GAP_LONG) {
+		skip_long_gap(b, entry);
+		g->misses = 0;
+	}
 	if (g->misses < GAP_MIN)
 		return;
-	*g = (struct replica_check_gap){
+	*g = (struct replica_check_gap){.length = g->length,
 	    .fragment_index =
 		bk_ledger_meta_find_fragment(&k->result->meta, entry),
 	    .step = GAP_MIN};

@@ -2,6 +2,7 @@
 #ifndef LEDGER_REPLICA_CHECK_IMPL_H
 #define LEDGER_REPLICA_CHECK_IMPL_H
 
+#include "bk-ledger/repair/check/held_entries.h"
 #include "bk-ledger/repair/check/replica_check.h"
 
 #include "client/core/credentials.h"
@@ -11,6 +12,8 @@
 /* The search for the end of a run of absent entries; see replica_check_gap.c. */
 struct replica_check_gap {
 	int misses; /* Number of consecutive entries that were absent. */
+	/* The same for entries that were absent or damaged, including skipped ones. */
+	int64_t length;
 	bool searching;
 	size_t fragment_index;
 	int64_t step; /* The greatest distance to the next probe. */
@@ -53,6 +56,7 @@ struct replica_check_bookie {
 	 * this bookie. */
 	int64_t next;
 	struct replica_check_gap gap;
+	struct held_entries held; /* Used only for a long gap. */
 };
 
 struct replica_check {
@@ -148,7 +152,8 @@ void replica_check_record_gap(struct replica_check *k, size_t fragment_index,
     int position, int64_t first, int64_t last);
 
 /* Count the result of a read, and set b->gap.searching if the following entries
- * should be searched instead of being read one by one. */
+ * should be searched instead of being read one by one. In a very long gap, advance b->next
+ * to its end instead, blocking. */
 void replica_check_gap_note(struct replica_check_bookie *b, int64_t entry,
     enum bk_status status);
 /* Advance b->next over the absent entries, and record them as missing. Return

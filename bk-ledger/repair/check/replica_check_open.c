@@ -89,19 +89,54 @@ count_absent(const struct replica_check *k, size_t fragment_index,
 	return (n);
 }
 
+/* Return the first id after `entry` at which a run of a bookie's list begins or has ended. */
+static int64_t
+next_boundary(const struct replica_check *k, const struct fragment *f,
+    int64_t entry)
+{
+	int64_t boundary = f->last + 1;
+
+	for (int p = 0; p < k->result->quorum.ensemble_size; p++) {
+		const struct bk_runs *have =
+		    &replica_check_bookie_at(k, f->fragment_index, p)->have;
+		int64_t next =
+		    MAX(bk_runs_next(have, entry), bk_runs_skip(have, entry));
+
+		if (next > entry)
+			boundary = MIN(boundary, next);
+	}
+	return (boundary);
+}
+
+/* Between two boundaries, the verdicts repeat every ensemble_size entries. */
 void
 replica_check_trim_end(struct replica_check *k)
 {
 	struct bk_quorum q = bk_recovery_quorum(&k->result->meta);
 	struct fragment *f = replica_check_last_fragment(k);
 
-	for (int64_t e = k->result->lac + 1; e <= f->last; e++) {
-		int absent = count_absent(k, f->fragment_index, e);
+	for (int64_t from = k->result->lac + 1; from <= f->last;
+	     from = next_boundary(k, f, from))
+		for (int64_t e = from;
+		     e <= MIN(f->last, from + q.ensemble_size - 1); e++) {
+			int absent = count_absent(k, f->fragment_index, e);
 
-		if (bk_quorum_verdict(&q, 0, absent, absent) ==
-		    BK_VERDICT_ABSENT)
-			f->last = e - 1;
-	}
+			if (bk_quorum_verdict(&q, 0, absent, absent) ==
+			    BK_VERDICT_ABSENT)
+				f->last = e - 1;
+		}
+}
+
+/* Return whether all bookies lack a confirmed entry, even by metadata that was read after
+ * the LAC. Waiting for adds in flight cannot change that. */
+static bool
+has_lost_entry(const struct replica_check *k, const struct fragment *f)
+{
+	struct bk_run range;
+
+	return (k->restarts > 0 &&
+	    fragment_members(k->result, f, FAULT_LOST) == 0 &&
+	    fragment_find_unreadable(k->result, f, &range));
 }
 
 int64_t
@@ -111,7 +146,7 @@ replica_check_restart_delay(struct replica_check *k)
 	bool missing = false;
 
 	if (k->result->meta.state != BK_LEDGER_OPEN ||
-	    k->restarts == RESTARTS_MAX)
+	    k->restarts == RESTARTS_MAX || has_lost_entry(k, f))
 		return (0);
 	for (int p = 0; p < k->result->quorum.ensemble_size; p++)
 		missing = missing ||

@@ -16,11 +16,13 @@ fragment_of_closed(const struct bk_ledger_meta *m, size_t index,
     struct member_check *members)
 {
 	const struct bk_fragment *f = &m->fragments[index];
+	int64_t last =
+	    index + 1 < m->nfragments ? f[1].first_entry - 1 : m->last_entry;
 
 	return ((struct fragment){.fragment_index = index,
 	    .first = f->first_entry,
-	    .last = index + 1 < m->nfragments ? f[1].first_entry - 1 :
-						m->last_entry,
+	    .last =
+		m->state == BK_LEDGER_CLOSED ? MIN(last, m->last_entry) : last,
 	    .closed = true,
 	    .members = members});
 }

@@ -40,6 +40,30 @@ signal_event(void *event)
 	bk_event_signal(event);
 }
 
+int64_t
+replica_search_next(const struct replica_search *s,
+    const struct found_copy *copy, int64_t entry)
+{
+	if (copy->held.is_listed)
+		entry = bk_runs_next(&copy->held.ids, entry);
+	return (entry <= s->checked->meta.last_entry ? entry : -1);
+}
+
+/* Return the last entry that a copy with entries may have. */
+static int64_t
+last_of(const struct replica_search *s, const struct found_copy *copy)
+{
+	const struct bk_runs *ids = &copy->held.ids;
+	int64_t last = s->checked->meta.last_entry;
+	size_t n = ids->set.n;
+
+	if (!copy->held.is_listed)
+		return (last);
+	while (bk_runs_at(ids, n - 1).first > last)
+		n--;
+	return (MIN(bk_runs_at(ids, n - 1).last, last));
+}
+
 static enum bk_status
 read_sample(const struct replica_search *s, struct found_copy *copy,
     int64_t entry, struct sample *out)
@@ -57,7 +81,8 @@ read_sample(const struct replica_search *s, struct found_copy *copy,
 	enum bk_status status;
 	struct bk_scan *scan;
 
-	if (copy->failure != BK_OK || !bk_runs_contain(&copy->have, entry))
+	if (copy->failure != BK_OK || entry < 0 ||
+	    replica_search_next(s, copy, entry) != entry)
 		return (BK_ENOENTRY);
 	status = (scan = bk_scan_new(&config)) != NULL ? BK_OK : BK_ENOMEM;
 	while (status == BK_OK && (r = bk_scan_get(scan, entry)) == NULL)
@@ -104,72 +129,37 @@ add_registered(struct replica_search *s, const char *list)
 			status = BK_ENOMEM;
 		else
 			s->copies[s->ncopies++] =
-			    (struct found_copy){.bookie = id};
+			    (struct found_copy){.bookie = id,
+				.held = {.c = s->c,
+				    .ledger_id = s->ledger_id,
+				    .quorum = &s->checked->quorum,
+				    .bookie = id}};
 	}
 	bk_node_fini(&ids);
 	return (status);
-}
-
-struct listing {
-	struct found_copy *copy;
-	int64_t last; /* The ledger's last entry. */
-	uint64_t ticket;
-	bool has_list;
-	struct bk_event done;
-};
-
-static void
-add_run(void *arg, int64_t first, int64_t count)
-{
-	struct listing *l = arg;
-
-	if (first <= l->last &&
-	    bk_runs_add(&l->copy->have, first,
-		MIN(first + (count - 1), l->last)) != 0)
-		l->copy->failure = BK_ENOMEM;
-}
-
-static void
-on_list(void *arg, const struct bk_response *resp)
-{
-	struct listing *l = arg;
-
-	l->ticket = 0;
-	l->has_list = bk_status_is_absent(resp->status) ||
-	    ((resp->present & BK_RESP_BODY) != 0 &&
-		bk_availability_read(resp->body, add_run, l) == 0);
-	bk_event_signal(&l->done);
 }
 
 static enum bk_status
 list_entries(void *arg, size_t i)
 {
 	const struct replica_search *s = arg;
-	const struct bk_request req = {.op = BK_OP_LIST,
-	    .version = 3,
-	    .ledger_id = s->ledger_id};
 	struct found_copy *copy = &s->copies[i];
-	struct listing l = {.copy = copy, .last = s->checked->meta.last_entry};
 	struct bk_env *env = s->c->env;
-	struct bk_peer *peer = env->ops->peer(env, copy->bookie);
 	struct sample unused;
 
 	if (bk_ledger_meta_needs_bookie(&s->checked->meta, copy->bookie))
 		copy->verdict = COPY_ACCEPTED;
-	if (peer == NULL || delays_silent_for(s->delays, copy->bookie) >= 0) {
+	if (env->ops->peer(env, copy->bookie) == NULL ||
+	    delays_silent_for(s->delays, copy->bookie) >= 0) {
 		copy->failure = BK_EUNREACHABLE;
 		return (BK_OK);
 	}
-	l.ticket =
-	    env->ops->send(env, peer, &req, s->c->request_timeout, on_list, &l);
-	/* bk_fiber_check() below returns the error of a failed wait. */
-	if (l.ticket != 0)
-		(void)bk_event_wait(env, &l.done, BK_FOREVER);
-	bk_env_cancel(env, &l.ticket);
-	if (!l.has_list) {
-		add_run(&l, 0, l.last + 1);
-		if (read_sample(s, copy, s->entry, &unused) == BK_ENOLEDGER)
-			bk_runs_fini(&copy->have);
+	copy->failure = held_entries_list(&copy->held);
+	/* A bookie that does not know the ledger has an empty list. */
+	if (!copy->held.is_listed &&
+	    read_sample(s, copy, s->entry, &unused) == BK_ENOLEDGER) {
+		bk_runs_fini(&copy->held.ids);
+		copy->held.is_listed = true;
 	}
 	return (bk_fiber_check(env));
 }
@@ -219,9 +209,8 @@ compare_sample(struct replica_search *s, int64_t entry,
 static bool
 judge(struct replica_search *s, struct found_copy *copy)
 {
-	const struct bk_runs *have = &copy->have;
-	const int64_t entries[] = {bk_runs_at(have, 0).first, s->entry,
-	    s->fragment->last, bk_runs_at(have, have->set.n - 1).last};
+	const int64_t entries[] = {replica_search_next(s, copy, 0), s->entry,
+	    s->fragment->last, last_of(s, copy)};
 	enum copy_verdict verdict = COPY_UNPROVEN;
 	struct sample own;
 
@@ -242,7 +231,7 @@ judge_all(struct replica_search *s)
 		has_accepted = false;
 		for (size_t i = 0; i < s->ncopies; i++)
 			if (s->copies[i].verdict == COPY_UNPROVEN &&
-			    s->copies[i].have.set.n > 0)
+			    replica_search_next(s, &s->copies[i], 0) >= 0)
 				has_accepted |= judge(s, &s->copies[i]);
 	}
 }
@@ -253,7 +242,7 @@ warn_if_rejected(struct replica_search *s, struct found_copy *copy)
 	struct sample unused;
 
 	if (copy->verdict != COPY_ACCEPTED &&
-	    read_sample(s, copy, bk_runs_next(&copy->have, s->entry),
+	    read_sample(s, copy, replica_search_next(s, copy, s->entry),
 		&unused) == BK_OK)
 		bk_log(BK_LOG_WARNING,
 		    "ledger %" PRId64
@@ -290,18 +279,10 @@ replica_search_fini(struct replica_search *s)
 {
 	for (; s->ncopies > 0; s->ncopies--) {
 		free(s->copies[s->ncopies - 1].bookie);
-		bk_runs_fini(&s->copies[s->ncopies - 1].have);
+		held_entries_fini(&s->copies[s->ncopies - 1].held);
 	}
 	free(s->copies);
 	s->copies = NULL;
-}
-
-bool
-replica_search_has_entry(struct replica_search *s)
-{
-	struct sample unused;
-
-	return (read_accepted(s, s->entry, &unused));
 }
 
 const struct found_copy *
@@ -311,4 +292,27 @@ replica_search_first_failed(const struct replica_search *s)
 		if (s->copies[i].failure != BK_OK)
 			return (&s->copies[i]);
 	return (NULL);
+}
+
+bool
+replica_search_finds(struct bk_client *c, int64_t ledger_id,
+    const struct check_result *checked, const struct fragment *f, int64_t entry,
+    bool *skips)
+{
+	struct replica_search s = {.c = c,
+	    .ledger_id = ledger_id,
+	    .checked = checked,
+	    .fragment = f,
+	    .entry = entry};
+	struct sample unused;
+	bool is_found;
+
+	if (*skips || checked->meta.state != BK_LEDGER_CLOSED ||
+	    check_result_has_unknown(checked))
+		return (false);
+	is_found = replica_search_run(&s) == BK_OK &&
+	    read_accepted(&s, entry, &unused);
+	*skips = replica_search_first_failed(&s) != NULL;
+	replica_search_fini(&s);
+	return (is_found);
 }

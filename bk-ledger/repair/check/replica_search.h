@@ -14,12 +14,12 @@
 #ifndef LEDGER_REPLICA_SEARCH_H
 #define LEDGER_REPLICA_SEARCH_H
 
+#include "bk-ledger/repair/check/held_entries.h"
 #include "bk-ledger/repair/check/replica_check.h"
 
 struct found_copy {
 	char *bookie;
-	/* The entries that the bookie lists, or all entries if it returns no list. */
-	struct bk_runs have;
+	struct held_entries held;
 	enum copy_verdict {
 		COPY_UNPROVEN,
 		COPY_ACCEPTED,
@@ -48,10 +48,18 @@ struct replica_search {
  * does not fail the search. Call replica_search_fini() in every case. */
 enum bk_status replica_search_run(struct replica_search *s);
 void replica_search_fini(struct replica_search *s);
-/* Return whether an accepted copy returns s->entry intact, blocking. */
-bool replica_search_has_entry(struct replica_search *s);
+/* Return the first entry from `entry` on that the copy may have, or -1. Without a list,
+ * it may have any entry of the ledger. */
+int64_t replica_search_next(const struct replica_search *s,
+    const struct found_copy *copy, int64_t entry);
 /* Return a bookie that could not be asked, or NULL. */
 const struct found_copy *replica_search_first_failed(
     const struct replica_search *s);
+
+/* Return whether a repair would find the entry on a bookie that is not listed for it,
+ * blocking. *skips is set if a bookie does not respond, and prevents further searches. */
+bool replica_search_finds(struct bk_client *c, int64_t ledger_id,
+    const struct check_result *checked, const struct fragment *f, int64_t entry,
+    bool *skips);
 
 #endif

@@ -181,6 +181,10 @@ copy_next(struct fragment_copy *p)
 
 	if (!copy_read(p, &scan))
 		return (false);
+	if (scan != NULL)
+		p->gap = 0;
+	else
+		copy_skip_gap(p);
 	if (scan != NULL && !forward_batch(p, scan)) {
 		const struct bk_scan_result *r = bk_scan_get(scan, p->next);
 		uint64_t positions = targets_of(p, p->next, p->next);

@@ -13,7 +13,8 @@
  *
  * A replacement bookie is of no use unless it gets every entry, so a copy to one
  * stops at the first unreadable entry. Any other copy skips unreadable entries,
- * and reports the error at its end.
+ * and reports the error at its end. It does not read through a long gap; see
+ * held_entries.h.
  */
 #ifndef LEDGER_FRAGMENT_COPY_H
 #define LEDGER_FRAGMENT_COPY_H

@@ -17,6 +17,7 @@ struct copy_source {
 	struct fragment_copy *copy;
 	int position;
 	struct bk_scan *scan;
+	struct held_entries held;
 	/* The last entry for which this bookie was the second source, or -1. */
 	int64_t speculated;
 	/* What was known about the bookie when the copy began, from best to worst. A
@@ -77,8 +78,9 @@ struct fragment_copy {
 	 * BK_OK. It is reported when the copy ends. */
 	enum bk_status skipped;
 	/* Number of entries that were skipped, since the last successful read,
-	 * because a bookie did not respond. */
+	 * because a bookie did not respond or refused access. */
 	int unanswered;
+	int64_t gap; /* The number of entries skipped since that read. */
 	struct replica_search search; /* Zeroed until the search has begun. */
 	struct unlisted_source *unlisted; /* The copies that it has accepted. */
 	size_t nunlisted;
@@ -135,6 +137,16 @@ void copy_search_fini(struct fragment_copy *p);
 /* Read entry p->next from the copies that the search has found. Return false if the read
  * is pending. Otherwise set *from to the scan that holds the entry, or to NULL. */
 bool copy_read_unlisted(struct fragment_copy *p, struct bk_scan **from);
+/* Return whether the search has accepted this copy, and its bookie is not in the
+ * fragment's ensemble. */
+bool copy_is_other_source(const struct fragment_copy *p,
+    const struct found_copy *found);
+
+/* The function below is in fragment_copy_gap.c. */
+
+/* Call this after giving up entry p->next. In a long gap, it also gives up the following
+ * entries that no bookie holds, and advances p->next to the last of them. It may block. */
+void copy_skip_gap(struct fragment_copy *p);
 
 /* The functions below are in fragment_copy_write.c. */
 

@@ -230,7 +230,8 @@ give_up(struct fragment_copy *p, struct read_errors *e)
 		    e->status;
 	}
 	if (p->replaces || p->config.lose ||
-	    (e->unanswered && ++p->unanswered >= UNANSWERED_MAX))
+	    ((e->unanswered || e->refused) &&
+		++p->unanswered >= UNANSWERED_MAX))
 		copy_fail(p, p->skipped);
 }
 
@@ -395,6 +396,10 @@ copy_sources_init(struct fragment_copy *p)
 		s->copy = p;
 		s->position = i;
 		s->speculated = -1;
+		s->held = (struct held_entries){.c = p->config.c,
+		    .ledger_id = p->config.ledger_id,
+		    .quorum = p->quorum,
+		    .bookie = source_id(p, i)};
 		assess_source(s);
 		s->scan =
 		    copy_scan_new(p, source_id(p, i), predict, source_ready, s);
@@ -410,6 +415,7 @@ copy_sources_fini(struct fragment_copy *p)
 	for (int i = 0; i < p->quorum->ensemble_size; i++) {
 		bk_scan_free(p->sources[i].scan);
 		p->sources[i].scan = NULL;
+		held_entries_fini(&p->sources[i].held);
 	}
 	copy_search_fini(p);
 }

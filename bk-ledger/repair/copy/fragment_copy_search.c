@@ -21,7 +21,9 @@ predict(void *arg, int64_t from)
 	const struct unlisted_source *s = arg;
 
 	from = copy_next_needed(s->copy, from);
-	return (from < 0 ? -1 : bk_runs_next(&s->found->have, from));
+	return (from < 0 ?
+		-1 :
+		replica_search_next(&s->copy->search, s->found, from));
 }
 
 static void
@@ -66,8 +68,20 @@ static bool
 may_supply(const struct fragment_copy *p, const struct found_copy *found)
 {
 	return (found->failure == BK_OK &&
-	    bk_runs_contain(&found->have, p->next) &&
+	    replica_search_next(&p->search, found, p->next) == p->next &&
 	    !copy_is_assigned(p, found->bookie));
+}
+
+bool
+copy_is_other_source(const struct fragment_copy *p,
+    const struct found_copy *found)
+{
+	const struct bk_ledger_meta *m = &p->config.checked->meta;
+
+	return (found->verdict == COPY_ACCEPTED && found->failure == BK_OK &&
+	    !bk_fragment_has_bookie(m,
+		&m->fragments[p->config.fragment->fragment_index],
+		found->bookie));
 }
 
 bool

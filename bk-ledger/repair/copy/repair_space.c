@@ -109,8 +109,30 @@ to_bytes(double bytes)
 	return (bytes > 0 ? (int64_t)MIN(bytes, NEEDED_MAX) : 0);
 }
 
+/* Return the space that the ledger uses on all running members of the fragment together,
+ * or 0 if one of them does not report it. */
+static double
+stored_on_members(struct bk_client *c, const struct bk_request *usage,
+    const struct check_result *found, const struct fragment *f)
+{
+	char *const *members = found->meta.fragments[f->fragment_index].bookies;
+	struct bk_response r;
+	double bytes = 0;
+
+	for (int i = 0; i < found->meta.ensemble_size; i++) {
+		if (!c->candidates.known(c->candidates.arg, members[i]))
+			continue;
+		if (f->members[i].all || !ask(c, members[i], usage, &r) ||
+		    (r.present & BK_RESP_TOTAL) == 0)
+			return (0);
+		bytes += (double)r.total_space;
+	}
+	return (bytes);
+}
+
 /* The stored size of an intact replica is the best estimate, because it reflects
- * compression. If no bookie reports one, use the ledger's length. */
+ * compression. If no bookie reports one, use the ledger's length. Its writer may have
+ * exaggerated that, but a copy cannot be larger than all its sources. */
 int64_t
 repair_space_needed(struct bk_client *c, int64_t ledger_id,
     const struct check_result *found, const struct fragment *f)
@@ -122,6 +144,7 @@ repair_space_needed(struct bk_client *c, int64_t ledger_id,
 	    .flags = BK_REQ_USAGE,
 	    .ledger_id = ledger_id};
 	struct bk_response r;
+	double claimed, stored;
 
 	/* A bookie that is being retired may be slow or frozen, so it is asked last. */
 	for (int n = 0; n < 2 * m->ensemble_size; n++) {
@@ -135,8 +158,10 @@ repair_space_needed(struct bk_client *c, int64_t ledger_id,
 			return (to_bytes((double)r.total_space *
 			    fragment_share(found, f, members[i])));
 	}
-	return (to_bytes((double)m->length * fragment_share(found, f, NULL) *
-	    m->write_quorum / m->ensemble_size));
+	claimed = (double)m->length * fragment_share(found, f, NULL) *
+	    m->write_quorum / m->ensemble_size;
+	stored = stored_on_members(c, &req, found, f);
+	return (to_bytes(stored > 0 ? MIN(claimed, stored) : claimed));
 }
 
 int64_t

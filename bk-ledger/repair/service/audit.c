@@ -72,9 +72,9 @@ mark_if_needed(struct audit *a, int64_t id, const struct bk_ledger_meta *m)
 	if (status == BK_OK && n > 0) {
 		status =
 		    bk_underrep_mark(a->tree, id, lost, n, a->options->now_ms);
-		/* A corrupt mark counts too, and is left for the operator to
-		 * inspect. */
-		if (status == BK_EBADMETA)
+		/* A corrupt or oversized mark counts too, and is left for the
+		 * operator to inspect. */
+		if (status == BK_EBADMETA || status == BK_ETOOBIG)
 			status = BK_OK;
 		a->result->marked += status == BK_OK;
 	}

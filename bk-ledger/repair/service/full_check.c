@@ -147,9 +147,9 @@ check_ledger(struct bk_client *c, int64_t id, const struct audit_options *o,
 	if (status != BK_OK)
 		return (BK_OK);
 	n = collect_faulty_bookies(found, o->outages, ids, BK_ENSEMBLE_MAX);
-	if (n > 0 &&
-	    (status = bk_underrep_mark(c->tree, id, ids, n, o->now_ms)) ==
-		BK_EBADMETA)
+	if (n > 0)
+		status = bk_underrep_mark(c->tree, id, ids, n, o->now_ms);
+	if (status == BK_EBADMETA || status == BK_ETOOBIG)
 		status = BK_OK;
 	result->unseen += n == 0 && has_unseen_copies(found);
 	result->marked += n > 0 && status == BK_OK;

@@ -262,6 +262,20 @@ shuffle(struct bk_env *env, int64_t *ids, size_t n)
 	}
 }
 
+/* Move the ledgers whose repair has failed to the end, so that they delay no other. */
+static void
+put_failed_last(struct repair_worker *w, int64_t *ids, size_t n)
+{
+	for (size_t i = 0, fresh = 0; i < n; i++) {
+		int64_t id = ids[i];
+
+		if (find_backoff(w, id) != NULL)
+			continue;
+		ids[i] = ids[fresh];
+		ids[fresh++] = id;
+	}
+}
+
 static enum bk_status
 scan(struct repair_worker *w)
 {
@@ -279,6 +293,7 @@ scan(struct repair_worker *w)
 		return (BK_OK);
 	status = bk_underrep_list(w->c->tree, &ids, &n);
 	shuffle(w->c->env, ids, n);
+	put_failed_last(w, ids, n);
 	w->is_scanning = true;
 	for (size_t i = 0; status == BK_OK && i < n; i++)
 		if (may_try(w, ids[i]))

@@ -3,4 +3,4 @@
 # test: t/unit/bookie/cluster/loss_rules.c
 # case: a ledger leaves limbo only if it is closed and complete
 # expect: a ledger that lacks an entry stays
-/^check_fragment(/,/^}/s/status != BK_OK && !bk_runs_contain(lost, e)/false/
+/^check_fragment(/,/^}/s/if (status != BK_OK)/if (false)/

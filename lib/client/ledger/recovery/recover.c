@@ -279,6 +279,9 @@ attempt_until_deadline(struct bk_recovery *rec)
 		/* An outage must not hold up a pass over many parked ledgers. */
 		if (rec->due != NULL && c->candidates.need == NULL)
 			break;
+		/* Neither caller of a quiet recovery gains from waiting. */
+		if (rec->is_quiet && rec->lacks_last_entry)
+			break;
 		if (bk_now(c->env) >= deadline) {
 			if (status != BK_EUNDECIDED ||
 			    !allows_last_attempt(rec))

@@ -113,6 +113,7 @@ read_length(struct bk_recovery *rec)
 	struct length_read r = {.rec = rec};
 	const struct bk_candidates *candidates = &rec->c->candidates;
 	bool may_exist = false;
+	int absent = 0;
 	struct bk_parked note;
 	enum bk_status status;
 
@@ -135,11 +136,13 @@ read_length(struct bk_recovery *rec)
 		bk_env_cancel(env, &r.ticket);
 		if (status != BK_OK || r.found)
 			return (status);
+		absent += bk_status_is_absent(r.status);
 		may_exist |= rec->lose && r.status != BK_OK &&
 		    !bk_status_is_absent(r.status) &&
 		    !bk_lost_is_damage(r.status) &&
 		    candidates->known(candidates->arg, id);
 	}
+	rec->lacks_last_entry = absent == q->write_quorum;
 	if (!rec->lose || may_exist) {
 		bk_recover_set_missing(rec, s,
 		    bk_quorum_write_set(q, rec->confirmed_lac));

@@ -59,7 +59,9 @@ struct bk_recovery {
 	/* true once the bookies have agreed to the recovery, or need not be
 	 * asked */
 	bool permitted;
-	bool is_last_attempt;     /* see allows_last_attempt() */
+	bool is_last_attempt; /* see allows_last_attempt() */
+	/* All bookies of the last confirmed entry report that they lack it. */
+	bool lacks_last_entry;
 	struct bk_event progress; /* see bk_recover_step() */
 	/* periodic timer that detects slow replicas while reads are pending */
 	struct bk_timer *ticker;

@@ -462,7 +462,7 @@ note_encrypted_batch(struct bk_recovery *rec, const struct bk_batch_entry *e)
 	struct bk_encrypted_span span;
 
 	rec->in_batch = bk_encrypted_span_get(e->payload, &span) &&
-	    span.first <= e->header.entry_id &&
+	    span.first <= e->header.entry_id && span.last <= BK_ENTRY_ID_MAX &&
 	    span.last - span.first < BK_BATCH_COUNT_MAX;
 	if (rec->in_batch)
 		memcpy(rec->reference, e->payload.data, sizeof(rec->reference));
@@ -623,6 +623,11 @@ bk_recover_read_step(struct bk_recovery *rec)
 	while (rec->failure == BK_OK) {
 		struct bk_recover_fetch *f = slot(rec, rec->head);
 
+		/* The metadata cannot describe a ledger with further entries. */
+		if (rec->head > BK_ENTRY_ID_MAX) {
+			end_reading(rec);
+			return;
+		}
 		if (rec->head == rec->next)
 			read_ahead(rec);
 		if (rec->head == rec->next || rec->failure != BK_OK)
