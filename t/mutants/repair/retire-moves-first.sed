@@ -3,4 +3,4 @@
 # test: t/system/bk-ledger/guards.bats
 # case: a retired bookie leaves no ledger behind
 # expect: the ledger still lists the bookie
-s/if (code == EX_OK && n > 0)/if ((n = 0) > 0)/
+s/else if (n > 0)/else if ((n = 0) > 0)/

@@ -46,8 +46,8 @@ mark_closed(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 			return (BK_UPDATE_STOP);
 	}
 	m->state = BK_LEDGER_CLOSED;
-	/* A faulty writer can store entries whose id or length no metadata may hold. */
-	m->last_entry = MIN(last_entry(rec), BK_ENTRY_ID_MAX);
+	m->last_entry = last_entry(rec);
+	/* A faulty writer can store entries whose length no metadata may hold. */
 	m->length = MAX(rec->length, 0);
 	bk_parked_retire(m);
 	if (rec->due != NULL && rec->due->last_entry == m->last_entry)

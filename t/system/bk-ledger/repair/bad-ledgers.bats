@@ -113,9 +113,9 @@ names_all() {
 
 @test "a recovery keeps no entry beyond the highest id that metadata can hold" {
 	faulty_cluster 2
-	bad_ledger "store $highest $((highest - 1)) - 5" "store $((highest + 1)) $((highest - 1)) - 6" \
-	    "lac $b1 \$ - $((highest - 1))" "lac $b2 \$ - $((highest - 1))"
-	[ "$(bk-ledger close "$id")" = "$id	CLOSED	$highest	5" ]
+	bad_ledger "store $highest $((highest - 1)) - 5" "add $b2 \$ - $((highest - 1)) $((highest + 1)) 1 a 6"
+	run -0 bk-ledger close "$id"
+	[ "$output" = "$id	CLOSED	$highest	5" ]
 }
 
 @test "a ledger ends at its last entry, even if a fragment begins far beyond it" {
