@@ -11,10 +11,12 @@
  */
 #include "crypto/channel.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define VERSION "bk-channel-1 "
 #define HEADER crypto_secretstream_xchacha20poly1305_HEADERBYTES
@@ -114,10 +116,11 @@ start_receiving(struct bk_channel *c, struct bk_bytes start)
 {
 	unsigned char tag, none;
 
-	if (start.len != START ||
-	    crypto_secretstream_xchacha20poly1305_init_pull(&c->receiving,
-		start.data, c->recv_key) == -1 ||
-	    crypto_secretstream_xchacha20poly1305_pull(&c->receiving, &none,
+	if (start.len != START)
+		return (-1);
+	(void)crypto_secretstream_xchacha20poly1305_init_pull(&c->receiving,
+	    start.data, c->recv_key);
+	if (crypto_secretstream_xchacha20poly1305_pull(&c->receiving, &none,
 		NULL, &tag, start.data + HEADER, OVERHEAD, NULL, 0) == -1)
 		return (-1);
 	sodium_memzero(c->recv_key, sizeof(c->recv_key));
@@ -231,8 +234,8 @@ initiate(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
 	if (c->noise.messages > 0 && read_next(c, message) == -1)
 		return (-1);
 	*len = write_next(c, out);
-	if (*len == 0)
-		return (-1);
+	/* Only a key of low order fails here, and read_next() has refused that. */
+	assert(*len > 0);
 	if (bk_noise_is_done(&c->noise))
 		*len += split(c, out + *len);
 	return (0);
@@ -252,10 +255,9 @@ respond(struct bk_channel *c, struct bk_bytes message, uint8_t *out,
 		*len = write_next(c, out);
 		return (*len > 0 ? 0 : -1);
 	}
-	if (message.len < START)
-		return (-1);
-	message.len -= START;
-	start = (struct bk_bytes){message.data + message.len, START};
+	start.len = MIN(message.len, START);
+	message.len -= start.len;
+	start.data = message.data + message.len;
 	if (read_next(c, message) == -1)
 		return (-1);
 	*len = split(c, out);

@@ -65,7 +65,7 @@ derive(const uint8_t chain[HASH], const uint8_t *data, size_t len,
 static int
 mix_key(struct bk_noise *n, const uint8_t *secret, const uint8_t *public)
 {
-	uint8_t shared[BK_NOISE_KEY], chain[HASH];
+	uint8_t shared[BK_NOISE_KEY] = {0}, chain[HASH];
 	int r = crypto_scalarmult(shared, secret, public);
 
 	derive(n->chain, shared, sizeof(shared), chain, n->key);
@@ -213,20 +213,18 @@ get_ephemeral(struct bk_noise *n, struct bk_bytes *from)
 static int
 get_keys(struct bk_noise *n, struct bk_bytes *from)
 {
-	switch (n->messages++) {
-	case 0:
-		return (get_ephemeral(n, from));
-	case 1:
-		if (get_ephemeral(n, from) == -1 ||
-		    mix_key(n, n->ephemeral.secret, n->peer_ephemeral) == -1 ||
-		    decrypt_and_hash(n, from, BK_NOISE_KEY, n->peer) == -1)
-			return (-1);
-		return (mix_key(n, n->ephemeral.secret, n->peer));
-	default:
-		if (decrypt_and_hash(n, from, BK_NOISE_KEY, n->peer) == -1)
-			return (-1);
-		return (mix_key(n, n->ephemeral.secret, n->peer));
-	}
+	unsigned number = n->messages++;
+
+	if (number < 2 && get_ephemeral(n, from) == -1)
+		return (-1);
+	if (number == 0)
+		return (0);
+	if (number == 1 &&
+	    mix_key(n, n->ephemeral.secret, n->peer_ephemeral) == -1)
+		return (-1);
+	if (decrypt_and_hash(n, from, BK_NOISE_KEY, n->peer) == -1)
+		return (-1);
+	return (mix_key(n, n->ephemeral.secret, n->peer));
 }
 
 int
