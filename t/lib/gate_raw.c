@@ -60,8 +60,7 @@ raw_send(struct raw *r, const struct bk_gate_frame *f)
 }
 
 void
-raw_open(struct raw *r, struct bk_loop *loop, int port, struct bk_trust *trust,
-    uint32_t seconds, const struct raw *earlier)
+raw_dial(struct raw *r, struct bk_loop *loop, int port, struct bk_trust *trust)
 {
 	static const struct bk_conn_config conn = {.max_frame = 1 << 22,
 	    .out_high = 1 << 22};
@@ -71,9 +70,6 @@ raw_open(struct raw *r, struct bk_loop *loop, int port, struct bk_trust *trust,
 	    .events = &events,
 	    .dialed = on_raw_dialed,
 	    .timeout = META_LIMIT};
-	struct bk_gate_frame hello = {.type = BK_GATE_HELLO,
-	    .version = BK_GATE_VERSION + 1,
-	    .timeout_ms = seconds * 1000};
 	char address[40];
 
 	*r = (struct raw){.dialer = {.loop = loop,
@@ -86,6 +82,17 @@ raw_open(struct raw *r, struct bk_loop *loop, int port, struct bk_trust *trust,
 	if (bk_dialer_connect_address(&r->dialer, address) == -1 ||
 	    !raw_await(r))
 		abort();
+}
+
+void
+raw_open(struct raw *r, struct bk_loop *loop, int port, struct bk_trust *trust,
+    uint32_t seconds, const struct raw *earlier)
+{
+	struct bk_gate_frame hello = {.type = BK_GATE_HELLO,
+	    .version = BK_GATE_VERSION + 1,
+	    .timeout_ms = seconds * 1000};
+
+	raw_dial(r, loop, port, trust);
 	if (earlier != NULL)
 		hello.ticket =
 		    (struct bk_bytes){earlier->ticket, earlier->ticket_len};

@@ -15,6 +15,9 @@ struct raw {
 	enum bk_status status; /* Of the latest REPLY or ERROR. */
 };
 
+/* Connect without a greeting. */
+void raw_dial(struct raw *r, struct bk_loop *loop, int port,
+    struct bk_trust *trust);
 /* Connect, present the ticket of `earlier`, which may be NULL, and await the response. */
 void raw_open(struct raw *r, struct bk_loop *loop, int port,
     struct bk_trust *trust, uint32_t seconds, const struct raw *earlier);
