@@ -34,6 +34,10 @@ void batch_output_open(struct batch_output *out, struct directory *dir,
 void batch_output_entry(struct batch_output *out,
     const struct bk_batch_entry *e);
 void batch_output_batch(struct batch_output *out, struct bk_bytes batch);
+/* Write all entries, so that the file can be read under its temporary name. */
+enum bk_status batch_output_flush(struct batch_output *out);
+/* Raise the file's version, so that releases that know only complete backups refuse it. */
+void batch_output_mark_incomplete(struct batch_output *out);
 /* Sync the file and rename it to `path`. The caller syncs the subdirectory. */
 enum bk_status batch_output_commit(struct batch_output *out, const char *path);
 /* Free `out`, and delete the file unless it was committed. */

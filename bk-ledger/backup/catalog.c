@@ -1,18 +1,24 @@
 /* catalog.c - saves single ledgers for a backup. */
 #include "bk-ledger/backup/catalog.h"
 
+#include "bk-ledger/backup/owner.h"
+
 #include "base/log/log.h"
-#include "client/core/credentials.h"
-#include "client/core/lac.h"
 #include "client/core/lost.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
 #include "meta/underrep/underrep.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
+
+/* A ledger with gaps is copied this often if it keeps moving to other bookies. */
+#define FETCH_TRIES 3
+/* A record names this many gaps of a ledger, and counts the others. */
+#define NAMED_GAPS_MAX 8
 
 struct catalog_item *
 catalog_find(const struct catalog *c, int64_t id)
@@ -29,15 +35,39 @@ set_meta(struct catalog_item *item, const struct bk_ledger_meta *m)
 	struct bk_ledger_meta plain = *m; /* A shallow copy. */
 
 	plain.ctoken = 0;
-	item->end = (struct ledger_end){m->last_entry, m->last_entry};
+	item->end = (struct ledger_end){m->last_entry, m->last_entry, false};
 	item->path[0] = '\0';
 	item->has_new_file = false;
 	if (m->state == BK_LEDGER_CLOSED)
 		ledger_file_path(item->id, item->created_ms, m, item->path);
 	bk_buf_fini(&item->meta);
 	if (bk_ledger_meta_encode(&plain, &item->meta) != 0)
-		return (BK_ENOMEM);
+		return (errno == ENOMEM ? BK_ENOMEM : BK_EBADMETA);
 	bk_buf_shrink(&item->meta);
+	return (BK_OK);
+}
+
+static void
+clear_gap(struct catalog_item *item)
+{
+	free(item->gap_key);
+	item->gap_key = NULL;
+	bk_buf_fini(&item->gap);
+}
+
+/* Pass on the result of a step, unless it shows that the ledger's metadata is invalid. */
+static enum bk_status
+omit_if_invalid(struct catalog_item *item, enum bk_status status)
+{
+	if (status != BK_EBADMETA)
+		return (status);
+	item->state = ITEM_COPIED;
+	item->was_open = item->has_new_file = false;
+	item->stamp = 0;
+	ledger_file_path(item->id, 0,
+	    &(struct bk_ledger_meta){.last_entry = -1}, item->path);
+	bk_buf_fini(&item->meta);
+	clear_gap(item);
 	return (BK_OK);
 }
 
@@ -88,10 +118,11 @@ catalog_load(struct catalog *c, int64_t id)
 			c->progress.all_bytes += (uint64_t)m.length;
 		}
 		item->state = ITEM_LOADED;
+		clear_gap(item);
 		status = set_meta(item, &m);
 	}
 	bk_ledger_meta_fini(&m);
-	return (status);
+	return (omit_if_invalid(item, status));
 }
 
 enum bk_status
@@ -101,7 +132,7 @@ catalog_check_exists(struct catalog *c, struct catalog_item *item)
 	enum bk_status status = read_meta(c, item, &m);
 
 	bk_ledger_meta_fini(&m);
-	return (status);
+	return (status == BK_EBADMETA ? BK_OK : status);
 }
 
 void
@@ -122,35 +153,6 @@ catalog_unpin(struct catalog *c, int64_t id)
 		item->is_pinned = false;
 }
 
-static enum bk_status
-query_end(struct bk_client *client, struct catalog_item *item,
-    const struct bk_ledger_meta *m)
-{
-	struct bk_ledger_keys keys;
-	const struct bk_lac_config config = {.c = client,
-	    .ledger_id = item->id,
-	    .quorum = bk_recovery_quorum(m),
-	    .fragment = &m->fragments[m->nfragments - 1],
-	    .digester = &keys.digester,
-	    .needs_last_entry = true,
-	    .timeout = bk_client_sync_timeout(client)};
-	enum bk_status status = bk_ledger_keys_derive(m, NULL, &keys);
-	struct bk_lac_query *query;
-	struct bk_lac_result found;
-
-	if (status != BK_OK)
-		return (status);
-	if ((query = bk_lac_query_new(&config)) == NULL)
-		return (BK_ENOMEM);
-	if ((status = bk_lac_query_wait(query, &found)) == BK_OK) {
-		item->end.confirmed =
-		    MAX(found.lac, config.fragment->first_entry - 1);
-		item->end.stored = MAX(found.last_stored, item->end.confirmed);
-	}
-	bk_lac_query_free(query);
-	return (status);
-}
-
 /* The metadata is read again, because the ledger may have a new ensemble. It must still exist
  * afterwards, because a collected ledger looks empty. */
 enum bk_status
@@ -164,10 +166,11 @@ catalog_measure(struct catalog *c, struct catalog_item *item)
 	if ((status = read_meta(c, item, &m)) == BK_OK &&
 	    (status = set_meta(item, &m)) == BK_OK &&
 	    m.state != BK_LEDGER_CLOSED &&
-	    (status = query_end(&c->s->client, item, &m)) == BK_OK)
+	    (status = ledger_fetch_end(&c->s->client, item->id, &m,
+		 &item->end)) == BK_OK)
 		status = catalog_check_exists(c, item);
 	bk_ledger_meta_fini(&m);
-	return (status);
+	return (omit_if_invalid(item, status));
 }
 
 /* Return whether the directory has the entries of the closed ledger `m`. A file is read
@@ -194,9 +197,62 @@ has_file(struct catalog *c, struct catalog_item *item,
 	return (status == BK_OK && in.status == BK_OK);
 }
 
+/* Prepare the GAP_RECORD of a ledger whose copy lacks entries. */
 static enum bk_status
-fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m)
+note_gaps(struct catalog_item *item, const struct bk_ledger_meta *m,
+    const struct ledger_fetch *job)
 {
+	size_t n = job->gaps.set.n;
+	struct bk_buf *text = &item->gap;
+	char owner[OWNER_SIZE], key[OWNER_SIZE + 40];
+	bool has_owner = ledger_owner_describe(m, owner);
+	int rc = 0;
+
+	(void)snprintf(key, sizeof(key), "ledger %" PRId64 "%s%s", item->id,
+	    has_owner ? " of " : "", has_owner ? owner : "");
+	for (size_t i = 0; i < MIN(n, NAMED_GAPS_MAX); i++)
+		rc |= bk_buf_printf(text, "%s%" PRId64 "-%" PRId64,
+		    i == 0 ? "entries " : ", ", bk_runs_at(&job->gaps, i).first,
+		    bk_runs_at(&job->gaps, i).last);
+	if (n > NAMED_GAPS_MAX)
+		rc |= bk_buf_printf(text, " and %zu more range(s)",
+		    n - NAMED_GAPS_MAX);
+	if (n > 0)
+		rc |= bk_buf_printf(text, " were missing or damaged");
+	if (job->end.is_uncertain)
+		rc |= bk_buf_printf(text,
+		    "%sits bookies may have lost entries from %" PRId64 " on",
+		    n > 0 ? ", and " : "", m->last_entry + 1);
+	item->gap_key = strdup(key);
+	return (rc == 0 && item->gap_key != NULL ? BK_OK : BK_ENOMEM);
+}
+
+/* Give a fetched file its name. An open or incomplete ledger that has not changed keeps the
+ * file of the previous backup. */
+static enum bk_status
+keep_file(struct catalog *c, struct catalog_item *item,
+    const struct bk_ledger_meta *m, struct batch_output *out)
+{
+	enum bk_status status;
+
+	if (item->path[0] == '\0' || item->gap_key != NULL) {
+		if ((status = set_meta(item, m)) != BK_OK ||
+		    has_file(c, item, m))
+			return (status);
+	}
+	item->has_new_file = ledger_file_stamp(c->dir, item->path) == 0;
+	status = batch_output_commit(out, item->path);
+	item->stamp = ledger_file_stamp(c->dir, item->path);
+	return (status);
+}
+
+/* With `may_retry`, return BK_EVERSION if a move of the ledger may explain its gaps. */
+static enum bk_status
+fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m,
+    bool may_retry)
+{
+	struct ledger_fetch job = {&c->s->client, item->id, item->end,
+	    .progress = &c->progress.bytes};
 	bool is_open = m->state != BK_LEDGER_CLOSED;
 	struct batch_output out;
 	enum bk_status status;
@@ -210,41 +266,49 @@ fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m)
 		    c->dir->path, item->id);
 	(void)snprintf(label, sizeof(label), "%" PRId64, item->id);
 	batch_output_open(&out, c->dir, label);
-	status = ledger_file_fetch(&out, &c->s->client, item->id, m, item->end,
-	    &c->progress.bytes);
-	if (status == BK_OK && is_open) {
+	status = ledger_fetch_entries(&job, m, &out);
+	if (status == BK_OK && job.has_moved && may_retry)
+		status = BK_EVERSION;
+	if (status == BK_OK && (job.gaps.set.n > 0 || job.end.is_uncertain))
+		status = note_gaps(item, m, &job);
+	if (status == BK_OK && is_open)
 		c->progress.all_bytes += (uint64_t)m->length;
-		status = set_meta(item, m);
-	}
-	/* An open ledger that has not grown keeps the file of the previous backup. */
-	if (status == BK_OK && !(is_open && has_file(c, item, m))) {
-		item->has_new_file = ledger_file_stamp(c->dir, item->path) == 0;
-		status = batch_output_commit(&out, item->path);
-		item->stamp = ledger_file_stamp(c->dir, item->path);
-	}
+	if (status == BK_OK)
+		status = keep_file(c, item, m, &out);
 	batch_output_close(&out);
+	bk_runs_fini(&job.gaps);
+	return (status);
+}
+
+static enum bk_status
+try_copy(struct catalog *c, struct catalog_item *item, bool may_retry)
+{
+	struct bk_ledger_meta m;
+	enum bk_status status =
+	    bk_ledger_meta_decode(bk_buf_content(&item->meta), &m, NULL);
+
+	if (status == BK_OK && m.state == BK_LEDGER_CLOSED &&
+	    has_file(c, item, &m))
+		c->progress.bytes += (uint64_t)m.length;
+	else if (status == BK_OK)
+		status = fetch(c, item, &m, may_retry);
+	bk_ledger_meta_fini(&m);
 	return (status);
 }
 
 enum bk_status
 catalog_copy(struct catalog *c, struct catalog_item *item)
 {
-	struct bk_ledger_meta m;
-	enum bk_status status;
+	enum bk_status status = BK_EVERSION;
 
 	if (item->state != ITEM_LOADED)
 		return (BK_OK);
-	status = bk_ledger_meta_decode(bk_buf_content(&item->meta), &m, NULL);
-	if (status == BK_OK && m.state == BK_LEDGER_CLOSED &&
-	    has_file(c, item, &m))
-		c->progress.bytes += (uint64_t)m.length;
-	else if (status == BK_OK)
-		status = fetch(c, item, &m);
-	if (status == BK_OK) {
+	for (int tries = 1; status == BK_EVERSION; tries++)
+		status = try_copy(c, item, tries < FETCH_TRIES);
+	if ((status = omit_if_invalid(item, status)) == BK_OK) {
 		item->state = ITEM_COPIED;
 		c->progress.n++;
 	}
-	bk_ledger_meta_fini(&m);
 	return (status);
 }
 
@@ -257,6 +321,9 @@ catalog_put(struct catalog *c, struct catalog_item *item)
 	manifest_put(&c->manifest,
 	    &(struct manifest_record){"ledger", item->path, item->stamp,
 		bk_buf_content(&item->meta)});
+	if (item->gap_key != NULL)
+		manifest_put_gap(&c->manifest, item->gap_key,
+		    bk_buf_content(&item->gap));
 	bk_buf_fini(&item->meta);
 	return (file_inventory_add(&c->inventory, item->path, item->stamp));
 }
@@ -314,6 +381,7 @@ catalog_fini(struct catalog *c)
 	for (; item != NULL; item = next) {
 		next = item->hh.next;
 		bk_buf_fini(&item->meta);
+		clear_gap(item);
 		free(item);
 	}
 	file_inventory_fini(&c->inventory);

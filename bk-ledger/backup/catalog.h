@@ -3,12 +3,13 @@
  *
  * A ledger is loaded, measured if it is open, copied, and finally put into the manifest.
  * The steps block. They return BK_ENOLEDGER if the ledger has been deleted.
+ * A ledger with invalid metadata counts as copied, and gets a record without data.
  */
 #ifndef LEDGER_BACKUP_CATALOG_H
 #define LEDGER_BACKUP_CATALOG_H
 
 #include "bk-ledger/backup/inventory.h"
-#include "bk-ledger/backup/ledger_file.h"
+#include "bk-ledger/backup/ledger_fetch.h"
 #include "bk-ledger/backup/manifest.h"
 
 #include "connect/runtime.h"
@@ -34,6 +35,9 @@ struct catalog_item {
 	bool has_new_file;  /* This run has added the file to the directory. */
 	struct bk_buf meta; /* The encoded metadata. */
 	struct ledger_end end;
+	/* The key and the data of the ledger's GAP_RECORD, or NULL and no data. */
+	char *gap_key;
+	struct bk_buf gap;
 	char path[BACKUP_PATH]; /* The file, or "" while the ledger is open. */
 	uint32_t stamp;
 };
@@ -45,6 +49,7 @@ struct catalog {
 	struct manifest_output manifest;
 	struct bk_progress_state progress;
 	struct catalog_item *items;
+	bool lacks_shard; /* The nodes of a shard cannot be decoded. */
 };
 
 /* Return the item of a ledger, or NULL. */

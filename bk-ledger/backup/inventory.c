@@ -22,6 +22,7 @@ struct needed_file {
 	/* The index of the newest manifest that lists the file. */
 	size_t manifest;
 	uint32_t stamp;
+	bool is_spared; /* The spared manifest lists the file. */
 	char path[];
 };
 
@@ -110,6 +111,33 @@ file_inventory_read(struct file_inventory *inv)
 }
 
 static enum bk_status
+spare_file(void *arg, const struct manifest_record *r)
+{
+	struct needed_file *f =
+	    manifest_is(r, "ledger") ? find(arg, r->key) : NULL;
+
+	if (f != NULL)
+		f->is_spared = true;
+	return (BK_OK);
+}
+
+enum bk_status
+file_inventory_spare(struct file_inventory *inv, size_t index)
+{
+	char path[BACKUP_PATH];
+	struct batch_input in;
+
+	inv->spares = true;
+	inv->spared = index;
+	directory_manifest(inv->dir, index, path);
+	batch_input_open(&in, inv->dir, path);
+	(void)manifest_visit(&in, spare_file, inv);
+	return (batch_input_close(&in) == BK_OK ?
+		BK_OK :
+		batch_input_report(&in, inv->dir, path));
+}
+
+static enum bk_status
 delete_file(struct directory *dir, const char *path)
 {
 	if (directory_unlink(dir, path) == -1 && errno != ENOENT)
@@ -125,17 +153,22 @@ is_obsolete(const struct file_inventory *inv, size_t oldest, const char *path)
 
 	if (fnmatch(UNFINISHED_PREFIX "*" FILE_SUFFIX, path, 0) == 0)
 		return (true);
+	if (inv->spares && f != NULL && f->is_spared)
+		return (false);
 	return (ledger_file_id(path) >= 0 && inv->readable_from <= oldest &&
 	    (f == NULL || f->manifest < oldest));
 }
 
 static enum bk_status
-delete_manifests(struct directory *dir, size_t count)
+delete_manifests(const struct file_inventory *inv, size_t count)
 {
+	struct directory *dir = inv->dir;
 	enum bk_status status = BK_OK;
 	char path[BACKUP_PATH];
 
 	for (size_t i = 0; status == BK_OK && i < count; i++) {
+		if (inv->spares && i == inv->spared)
+			continue;
 		directory_manifest(dir, i, path);
 		status = delete_file(dir, path);
 	}
@@ -147,7 +180,7 @@ enum bk_status
 file_inventory_prune(struct file_inventory *inv, size_t count,
     bool (*keep)(void *arg, const char *path), void *arg)
 {
-	enum bk_status status = delete_manifests(inv->dir, count);
+	enum bk_status status = delete_manifests(inv, count);
 	char path[PATH_MAX];
 	const char *name;
 	DIR *listing;

@@ -23,6 +23,9 @@ struct file_inventory {
 	size_t readable_from;
 	/* The last explicit --keep according to the newest manifest, or 0 if it is unknown. */
 	int64_t recorded_keep;
+	/* Pruning keeps the manifest that file_inventory_spare() has chosen. */
+	bool spares;
+	size_t spared;
 	bool is_quiet; /* Damaged manifests have been reported already. */
 };
 
@@ -34,6 +37,8 @@ uint32_t file_inventory_stamp(const struct file_inventory *inv,
 /* Record that the new backup needs a file. */
 enum bk_status file_inventory_add(struct file_inventory *inv, const char *path,
     uint32_t stamp);
+/* Exempt the manifest with this index and its files from pruning, while inv->spares is set. */
+enum bk_status file_inventory_spare(struct file_inventory *inv, size_t index);
 /* Delete the `count` oldest manifests, and then the files that no other backup needs. A
  * file is also kept if keep(arg, path) is true; `keep` may be NULL. */
 enum bk_status file_inventory_prune(struct file_inventory *inv, size_t count,

@@ -13,6 +13,10 @@
 #include "client/core/client.h"
 #include "client/core/runs.h"
 
+/* After this many gaps, the rest of a file is given up, so that the list of lost entries
+ * fits into the ledger's metadata. */
+#define GAPS_MAX 20000
+
 /* Build the path for the closed ledger `m`. `created_ms` distinguishes the ledgers that
  * have had the same id. */
 void ledger_file_path(int64_t id, int64_t created_ms,
@@ -22,6 +26,9 @@ int64_t ledger_file_id(const char *path);
 /* Return a hash that changes whenever the file is modified, or 0 if it is missing. */
 uint32_t ledger_file_stamp(const struct directory *dir, const char *path);
 
+/* Return whether a batch has every entry from `first` to its end, and none after `last`. */
+bool batch_continues_at(const struct bk_batch_header *h, int64_t first,
+    int64_t last);
 /* Read an opened file to its end, and call fn(arg) for each batch.
  * Return the first error of `fn`. If the file lacks entries of the closed ledger `m`, or is
  * damaged, in->status says so. */
@@ -34,19 +41,5 @@ enum bk_status ledger_file_find_missing(struct batch_input *in, int64_t id,
     struct bk_runs *missing);
 /* A function for ledger_file_visit() that only lets the event loop of `env` run. */
 enum bk_status ledger_file_yield(void *env);
-
-/* The end of a ledger at some moment. */
-struct ledger_end {
-	int64_t confirmed; /* All entries up to this one must exist. */
-	int64_t stored;    /* No later entry had been acknowledged. */
-};
-
-/* Block while the entries are copied from the bookies to `out`, and add their sizes to
- * *progress. This works even if the ledger has been deleted since `m` was read, until the
- * bookies collect it; the result is then BK_ENOLEDGER. If `m` is open, it is changed to
- * describe a closed ledger with the copied entries. */
-enum bk_status ledger_file_fetch(struct batch_output *out, struct bk_client *c,
-    int64_t id, struct bk_ledger_meta *m, struct ledger_end end,
-    uint64_t *progress);
 
 #endif

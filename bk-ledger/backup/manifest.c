@@ -87,13 +87,26 @@ manifest_put(struct manifest_output *out, const struct manifest_record *r)
 	free(bytes);
 }
 
+void
+manifest_put_gap(struct manifest_output *out, const char *what,
+    struct bk_bytes why)
+{
+	manifest_put(out, &(struct manifest_record){GAP_RECORD, what, 0, why});
+}
+
+enum bk_status
+manifest_finish(struct manifest_output *out)
+{
+	manifest_put(out,
+	    &(struct manifest_record){.kind = END_KIND, .key = "-"});
+	return (batch_output_flush(&out->file));
+}
+
 enum bk_status
 manifest_commit(struct manifest_output *out, const char *path)
 {
 	enum bk_status status = directory_sync(out->file.dir, LEDGERS_DIR);
 
-	manifest_put(out,
-	    &(struct manifest_record){.kind = END_KIND, .key = "-"});
 	if (status == BK_OK)
 		status = batch_output_commit(&out->file, path);
 	return (status == BK_OK ? directory_sync(out->file.dir, MANIFESTS_DIR) :

@@ -9,6 +9,10 @@
 
 #include "bk-ledger/backup/batch_file.h"
 
+/* The kind of a record that makes a backup incomplete. Its key names a ledger or an owner of
+ * ledgers, and its data says what is missing. Both are text for the operator. */
+#define GAP_RECORD "gap"
+
 struct manifest_record {
 	const char *kind, *key;
 	/* For a ledger, its ledger_file_stamp(); otherwise 0. */
@@ -40,7 +44,11 @@ struct manifest_output {
 };
 
 void manifest_put(struct manifest_output *out, const struct manifest_record *r);
-/* Complete the manifest, and make it durable together with the ledgers' files. */
+void manifest_put_gap(struct manifest_output *out, const char *what,
+    struct bk_bytes why);
+/* Write the last record. The manifest can then be read under its temporary name. */
+enum bk_status manifest_finish(struct manifest_output *out);
+/* Give a finished manifest its name, and make it durable together with the ledgers' files. */
 enum bk_status manifest_commit(struct manifest_output *out, const char *path);
 
 typedef enum bk_status manifest_fn(void *arg, const struct manifest_record *r);

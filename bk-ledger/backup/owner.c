@@ -5,6 +5,7 @@
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -23,9 +24,12 @@ add_node(struct ledger_owner *o, const char *kind, const char *key,
     struct bk_buf *data, int encoded)
 {
 	const struct manifest_record r = {kind, key, 0, bk_buf_content(data)};
-	enum bk_status status =
-	    encoded == 0 ? manifest_list_add(&o->nodes, &r) : BK_ENOMEM;
+	enum bk_status status;
 
+	if (encoded == 0)
+		status = manifest_list_add(&o->nodes, &r);
+	else
+		status = errno == ENOMEM ? BK_ENOMEM : BK_EBADMETA;
 	bk_buf_fini(data);
 	return (status);
 }
@@ -33,11 +37,14 @@ add_node(struct ledger_owner *o, const char *kind, const char *key,
 static enum bk_status
 read_shard(struct ledger_owner *o, const struct bk_tree *t)
 {
+	int64_t number = bk_digits_value(o->name);
 	struct bk_buf data = {0};
 	struct bk_shard shard;
-	enum bk_status status =
-	    bk_shard_read(t, (uint32_t)bk_digits_value(o->name), &shard, NULL);
+	enum bk_status status;
 
+	if (number < 0)
+		return (BK_EBADMETA);
+	status = bk_shard_read(t, (uint32_t)number, &shard, NULL);
 	for (size_t i = 0; status == BK_OK && i < shard.nledgers; i++)
 		status = add_ledger(o, shard.ledgers[i].ledger_id);
 	shard.owner[0] = '\0';
@@ -71,7 +78,7 @@ add_page(struct ledger_owner *o, const struct bk_chain *chain, uint64_t index,
 	    add_node(o, "page", key, &data, bk_chain_page_encode(page, &data)));
 }
 
-/* Return BK_EVERSION if the log has been truncated since `at` was read. */
+/* Return BK_EVERSION if a page or one of its ledgers is missing. */
 static enum bk_status
 read_pages(struct ledger_owner *o, const struct bk_tree *t,
     const struct bk_chain_snapshot *at)
@@ -93,6 +100,17 @@ read_pages(struct ledger_owner *o, const struct bk_tree *t,
 	return (status == BK_ENONODE ? BK_EVERSION : status);
 }
 
+/* Return whether a log has been truncated or deleted since `before` was read. */
+static bool
+has_shrunk(const struct bk_tree *t, const struct bk_chain *before)
+{
+	struct bk_chain_snapshot now;
+
+	return (bk_chain_open(t, before->id, &now) != BK_OK ||
+	    now.chain.state != before->state ||
+	    now.chain.first != before->first);
+}
+
 static enum bk_status
 read_log(struct ledger_owner *o, const struct bk_tree *t)
 {
@@ -102,6 +120,8 @@ read_log(struct ledger_owner *o, const struct bk_tree *t)
 	char key[24];
 	int64_t id;
 
+	if (!bk_named_log_valid(o->name))
+		return (BK_EBADMETA);
 	if ((status = bk_named_log_lookup(t, o->name, &id)) != BK_OK)
 		return (status);
 	/* A deletion leaves the chain's record, so a missing record has been lost. */
@@ -119,7 +139,11 @@ read_log(struct ledger_owner *o, const struct bk_tree *t)
 	if (status == BK_OK)
 		status = add_node(o, "chain", key, &data,
 		    bk_chain_encode(&at.chain, &data));
-	return (status == BK_OK ? read_pages(o, t, &at) : status);
+	if (status == BK_OK)
+		status = read_pages(o, t, &at);
+	if (status == BK_EVERSION && !has_shrunk(t, &at.chain))
+		return (BK_EBADMETA);
+	return (status);
 }
 
 enum bk_status
@@ -142,4 +166,18 @@ ledger_owner_fini(struct ledger_owner *o)
 	free(o->ledgers);
 	o->ledgers = NULL;
 	o->nledgers = 0;
+}
+
+bool
+ledger_owner_describe(const struct bk_ledger_meta *m, char text[OWNER_SIZE])
+{
+	const struct bk_custom *name = bk_ledger_meta_custom(m, BK_NAME_KEY);
+	int64_t shard = bk_ledger_meta_number(m, BK_SHARD_KEY);
+
+	if (name != NULL)
+		(void)snprintf(text, OWNER_SIZE, "log %.*s", (int)name->len,
+		    (const char *)name->value);
+	else if (shard >= 0)
+		(void)snprintf(text, OWNER_SIZE, "hub shard %" PRId64, shard);
+	return (name != NULL || shard >= 0);
 }

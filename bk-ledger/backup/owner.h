@@ -20,9 +20,15 @@ struct ledger_owner {
 };
 
 /* Replace the nodes and the ledgers with the present ones. An owner that has been deleted
- * has none. Return BK_EVERSION if a log was truncated during the call. */
+ * has none. Return BK_EVERSION if a log was truncated during the call, and BK_EBADMETA
+ * if its nodes are invalid. */
 enum bk_status ledger_owner_read(struct ledger_owner *o,
     const struct bk_tree *t);
 void ledger_owner_fini(struct ledger_owner *o);
+
+#define OWNER_SIZE 300
+/* Name the log or shard that has created a ledger. Return false if there is none. */
+bool ledger_owner_describe(const struct bk_ledger_meta *m,
+    char text[OWNER_SIZE]);
 
 #endif

@@ -33,11 +33,12 @@ verify(struct restore *r, const char *name)
 	return (status);
 }
 
-/* Verify all backups, from the newest to the oldest, until one is damaged. */
+/* Verify the backups before the newest, from newer to older, until one is damaged. Their gaps
+ * are no fault, because nothing can fill them any more. */
 static enum bk_status
-verify_all(struct restore *r)
+verify_older(struct restore *r)
 {
-	enum bk_status status = verify(r, NULL);
+	enum bk_status status = BK_OK;
 
 	for (size_t n = r->dir.nmanifests; status == BK_OK && n > 1; n--) {
 		struct restore newer = *r;
@@ -48,6 +49,24 @@ verify_all(struct restore *r)
 		restore_fini(&newer);
 	}
 	return (status);
+}
+
+/* Verify what the options select, and refuse an incomplete backup without --lose-entries. */
+static enum bk_status
+verify_selected(struct restore *r)
+{
+	enum bk_status status = verify(r, opt.from);
+	bool is_refused =
+	    status == BK_OK && !r->is_complete && !r->loses_entries;
+
+	if (is_refused)
+		restore_explain_gaps(r);
+	if (status == BK_OK && opt.dry_run && opt.from == NULL)
+		status = verify_older(r);
+	if (status != BK_OK || !is_refused)
+		return (status);
+	r->dir.code = opt.dry_run ? EXIT_FAILURE : EX_DATAERR;
+	return (BK_ECANCELED);
 }
 
 /* Cookies are counted, because a bookie that is merely down must not lower the number of
@@ -79,7 +98,9 @@ fill_cluster(struct restore *r)
 	    (status = restore_nodes(r)) == BK_OK &&
 	    (status = restore_owners(r)) == BK_OK &&
 	    (status = restore_end(r)) == BK_OK) {
-		if (!restore_report_losses(r, "recorded as lost"))
+		restore_report_gaps(r);
+		if (!restore_report_losses(r, "recorded as lost") &&
+		    r->is_complete)
 			return (BK_OK);
 		return (directory_fail(&r->dir, EXIT_FAILURE,
 		    "everything else was restored"));
@@ -126,7 +147,7 @@ command_restore(int argc, char **argv)
 		.arg = "keep|drop",
 		.help = "keep or remove the --keep-time of the logs"},
 	    {0, "lose-entries", BK_OPT_FLAG, .value = &opt.lose_entries,
-		.help = "restore all that is intact in a damaged backup"},
+		.help = "restore a damaged or incomplete backup"},
 	    {'n', "dry-run", BK_OPT_FLAG, .value = &opt.dry_run,
 		.help = "only verify the backups, without a cluster"},
 	    BK_COMMON_OPTS,
@@ -150,8 +171,7 @@ command_restore(int argc, char **argv)
 	if (opt.from != NULL && strchr(opt.from, '/') != NULL)
 		opt.from = strrchr(opt.from, '/') + 1;
 	if ((status = directory_open(&r.dir, argv[i], false)) == BK_OK)
-		status = opt.dry_run && opt.from == NULL ? verify_all(&r) :
-							   verify(&r, opt.from);
+		status = verify_selected(&r);
 	if (status == BK_OK && !opt.dry_run)
 		status = restore(&r);
 	restore_fini(&r);

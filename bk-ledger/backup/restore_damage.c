@@ -1,14 +1,13 @@
-/* restore_damage.c - reports what the damage of a backup costs, and what can help. */
+/* restore_damage.c - reports what the damage or the gaps of a backup cost, and what can help. */
 #include "bk-ledger/backup/restore_impl.h"
+
+#include "bk-ledger/backup/owner.h"
 
 #include "base/array.h"
 #include "base/log/log.h"
-#include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
-
-#define OWNER_SIZE 300
 
 struct loss {
 	char owner[OWNER_SIZE];
@@ -19,17 +18,10 @@ struct loss {
 static void
 describe_owner(const struct saved_ledger *l, char owner[OWNER_SIZE])
 {
-	const struct bk_custom *name;
 	struct bk_ledger_meta m;
-	int64_t shard;
 
 	(void)bk_ledger_meta_decode(l->record->data, &m, NULL);
-	if ((name = bk_ledger_meta_custom(&m, BK_NAME_KEY)) != NULL)
-		(void)snprintf(owner, OWNER_SIZE, "log %.*s", (int)name->len,
-		    (const char *)name->value);
-	else if ((shard = bk_ledger_meta_number(&m, BK_SHARD_KEY)) >= 0)
-		(void)snprintf(owner, OWNER_SIZE, "hub shard %" PRId64, shard);
-	else
+	if (!ledger_owner_describe(&m, owner))
 		(void)snprintf(owner, OWNER_SIZE, "ledger %" PRId64, l->id);
 	bk_ledger_meta_fini(&m);
 }
@@ -80,15 +72,17 @@ restore_report_losses(const struct restore *r, const char *outcome)
 	return (has_loss);
 }
 
-/* Return the name of the newest other backup that is intact, or NULL. */
+/* Return the name of the newest other backup that is intact and complete, or NULL. */
 static const char *
 find_intact(const struct restore *r)
 {
 	for (size_t i = r->dir.nmanifests; i-- > 0;) {
 		const char *name = r->dir.manifests[i]->d_name;
+		bool is_complete;
 
 		if (strcmp(name, r->name) != 0 &&
-		    restore_is_intact(&r->dir, name, NULL, r))
+		    restore_is_intact(&r->dir, name, NULL, r, &is_complete) &&
+		    is_complete)
 			return (name);
 	}
 	return (NULL);
@@ -101,7 +95,7 @@ find_readable(const struct restore *r)
 	for (size_t i = r->dir.nmanifests; i-- > 0;) {
 		const char *name = r->dir.manifests[i]->d_name;
 		struct restore other = {.dir = r->dir, .is_probe = true};
-		bool is_readable = restore_read_manifest(&other, name) == BK_OK;
+		bool is_readable = restore_read_catalog(&other, name) == BK_OK;
 
 		restore_fini(&other);
 		if (is_readable)
@@ -129,7 +123,8 @@ restore_refuse_damage(struct restore *r, bool is_dry_run)
 		    r->dir.path, r->name);
 		return (BK_ECANCELED);
 	}
-	if (has_loss)
+	restore_report_gaps(r);
+	if (has_loss || (has_manifest && !r->is_complete))
 		verdict =
 		    "is damaged; to restore everything else, add --lose-entries";
 	else if (has_manifest)
@@ -147,4 +142,17 @@ restore_refuse_damage(struct restore *r, bool is_dry_run)
 		    "%s: if the cluster still exists, run 'touch' on the damaged files, or on all files in ledgers/; the next backup then fetches the damaged ones again",
 		    r->dir.path);
 	return (BK_ECANCELED);
+}
+
+void
+restore_explain_gaps(const struct restore *r)
+{
+	const char *other;
+
+	restore_report_gaps(r);
+	bk_log(BK_LOG_ERROR,
+	    "%s: backup %s is incomplete; to restore everything else, add --lose-entries",
+	    r->dir.path, r->name);
+	if ((other = find_intact(r)) != NULL)
+		advise(r, "to restore a complete backup instead, add", other);
 }

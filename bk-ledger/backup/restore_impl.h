@@ -16,6 +16,7 @@ struct saved_ledger {
 	const struct manifest_record *record;
 	int64_t created_ms; /* The writer's time of the creation, or 0. */
 	bool has_entries;
+	bool is_invalid; /* Its metadata is unusable, so it is not restored. */
 	uint64_t file_size;
 	bool is_damaged; /* The file is damaged or missing. */
 	/* The entries that the file lacks, including those that were lost before the backup. */
@@ -29,6 +30,8 @@ struct restore {
 	struct manifest_list manifest;
 	struct saved_ledger *ledgers; /* Sorted by id. */
 	size_t nledgers;
+	/* The manifest has no GAP_RECORD and no invalid ledger. */
+	bool is_complete;
 	size_t largest_batch;
 	size_t ndamaged; /* The number of damaged files of ledgers. */
 	/* A backup whose files have been verified already, or NULL. */
@@ -49,11 +52,13 @@ struct restore {
 	bool has_all_ledgers; /* The marker says that all ledgers are stored. */
 };
 
-/* Read the manifest `name`, or the newest if that is NULL (restore_verify.c). Return
- * BK_EDAMAGE if it is damaged. */
-enum bk_status restore_read_manifest(struct restore *r, const char *name);
-/* Do the same, and then verify the files of the ledgers. Damaged ones are reported, and
- * counted in r->ndamaged. */
+/* Read and decode the manifest `name`, or the newest if that is NULL (restore_catalog.c).
+ * Return BK_EDAMAGE if it is damaged. */
+enum bk_status restore_read_catalog(struct restore *r, const char *name);
+/* Name everything that an incomplete backup lacks. */
+void restore_report_gaps(const struct restore *r);
+/* Read the catalog, and then verify the files of the ledgers (restore_verify.c). Damaged ones
+ * are reported, and counted in r->ndamaged. */
 enum bk_status restore_verify(struct restore *r, const char *name);
 /* Free what restore_verify() has allocated. */
 void restore_fini(struct restore *r);
@@ -66,6 +71,8 @@ const struct saved_ledger *restore_find_ledger(const struct restore *r,
 bool restore_report_losses(const struct restore *r, const char *outcome);
 /* Refuse a damaged backup, and say what can help. */
 enum bk_status restore_refuse_damage(struct restore *r, bool is_dry_run);
+/* Name the gaps of an incomplete backup, and say how to restore it or a complete one. */
+void restore_explain_gaps(const struct restore *r);
 
 /* Fail if a hub runs, or if the cluster is in use at all (restore_target.c). */
 enum bk_status restore_refuse_hubs(struct restore *r);

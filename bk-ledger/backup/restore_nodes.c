@@ -66,6 +66,6 @@ restore_nodes(struct restore *r)
 	/* The alert on the age of the last backup then fires unless new backups follow. */
 	if (status == BK_OK)
 		last_backup_record(&r->s->tree,
-		    directory_manifest_time(r->name));
+		    directory_manifest_time(r->name), r->is_complete);
 	return (status);
 }

@@ -65,7 +65,7 @@ is_overdue(const struct restore *r, size_t at, const struct bk_chain *chain)
 			const struct saved_ledger *l =
 			    restore_find_ledger(r, page.ledgers[i]);
 
-			if (l == NULL)
+			if (l == NULL || l->is_invalid)
 				continue;
 			if (follows_entries &&
 			    bk_wall_ms() - l->created_ms > chain->keep_age_ms)

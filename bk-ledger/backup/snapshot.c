@@ -33,6 +33,8 @@
 struct snapshot {
 	struct group *group;
 	struct ledger_owner owner;
+	/* Why the owner's nodes cannot be decoded, or BK_OK. */
+	enum bk_status fault;
 };
 
 /* The owners whose snapshots are taken together: all shards, or one log. */
@@ -47,6 +49,22 @@ static const char *
 kind_of(const struct ledger_owner *o)
 {
 	return (o->is_shard ? "hub shard" : "log");
+}
+
+static bool
+is_undecodable(enum bk_status status)
+{
+	return (status == BK_EBADMETA || status == BK_ENEWER);
+}
+
+/* Record that the backup lacks the nodes of `what`. */
+static void
+put_undecodable(struct catalog *c, const char *what, enum bk_status fault)
+{
+	manifest_put_gap(&c->manifest, what,
+	    bk_text_bytes(fault == BK_ENEWER ?
+		    "its metadata has a newer format, and is left out" :
+		    "its metadata is invalid, and is left out"));
 }
 
 /* The functions below take a snapshot. */
@@ -76,6 +94,11 @@ try_snapshot(struct snapshot *s)
 	struct ledger_owner *o = &s->owner;
 	enum bk_status status = ledger_owner_read(o, &c->s->tree);
 
+	s->fault = is_undecodable(status) ? status : BK_OK;
+	if (s->fault != BK_OK) {
+		ledger_owner_fini(o);
+		return (BK_OK);
+	}
 	if (status == BK_OK)
 		status = bk_fiber_each(c->s->env, o->nledgers, LOAD_WIDTH,
 		    load_ledger, s);
@@ -155,10 +178,18 @@ copy_snapshot(void *arg, size_t index)
 }
 
 static enum bk_status
-put_owner(struct catalog *c, const struct ledger_owner *o)
+put_owner(struct catalog *c, const struct snapshot *s)
 {
+	const struct ledger_owner *o = &s->owner;
 	enum bk_status status = BK_OK;
+	char what[OWNER_SIZE];
 
+	if (s->fault != BK_OK) {
+		(void)snprintf(what, sizeof(what), "%s %s", kind_of(o),
+		    o->name);
+		put_undecodable(c, what, s->fault);
+		c->lacks_shard |= o->is_shard;
+	}
 	for (size_t i = 0; i < o->nodes.n; i++)
 		manifest_put(&c->manifest, o->nodes.records[i]);
 	for (size_t i = 0; status == BK_OK && i < o->nledgers; i++) {
@@ -207,12 +238,12 @@ save_group(struct catalog *c, const char *const *names, size_t n,
 	if (g.snapshots == NULL)
 		return (BK_ENOMEM);
 	for (size_t i = 0; i < n; i++)
-		g.snapshots[i] = (struct snapshot){&g,
-		    {.name = names[i], .is_shard = are_shards}};
+		g.snapshots[i] = (struct snapshot){.group = &g,
+		    .owner = {.name = names[i], .is_shard = are_shards}};
 	status = run_rounds(&g);
 	for (size_t i = 0; i < n; i++) {
 		if (status == BK_OK)
-			status = put_owner(c, &g.snapshots[i].owner);
+			status = put_owner(c, &g.snapshots[i]);
 		ledger_owner_fini(&g.snapshots[i].owner);
 	}
 	free(g.snapshots);
@@ -233,7 +264,9 @@ snapshot_save_shards(struct catalog *c)
 	if (status == BK_OK)
 		manifest_put(&c->manifest,
 		    &(struct manifest_record){"region", "-", 0, region.data});
-	if (status == BK_OK || status == BK_ENONODE)
+	else if (is_undecodable(status))
+		put_undecodable(c, "the hubs' region", status);
+	if (status == BK_OK || status == BK_ENONODE || is_undecodable(status))
 		status = bk_tree_list(t, "-bk/shards", &shards);
 	if (status == BK_OK)
 		status = save_group(c, shards.children, shards.nchildren, true);

@@ -170,6 +170,10 @@ put_metrics(void *arg, struct bk_metrics *m)
 		bk_metrics_gauge(m, "last_backup_failed",
 		    "1 if the last attempt to make a backup failed.",
 		    c->backup.failed_ms != LAST_BACKUP_NONE);
+	if (last_backup_is_recorded(&c->backup))
+		bk_metrics_gauge(m, "last_backup_incomplete",
+		    "1 if the last attempt made an incomplete backup.",
+		    c->backup.is_incomplete);
 	bk_metrics_gauge(m, "ledgers", "Number of ledgers in the cluster.",
 	    c->ledgers);
 	bk_metrics_gauge(m, "underreplicated_ledgers",

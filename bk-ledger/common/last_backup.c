@@ -74,11 +74,12 @@ last_backup_begin(const struct bk_tree *tree)
 }
 
 void
-last_backup_end(const struct bk_tree *tree, bool has_succeeded)
+last_backup_end(const struct bk_tree *tree, enum backup_outcome outcome)
 {
-	if (!has_succeeded)
+	if (outcome == BACKUP_FAILED)
 		(void)write_time(tree, FAILED_BACKUP_PATH, bk_wall_ms());
-	else if (delete_node(tree, FAILED_BACKUP_PATH) != BK_OK &&
+	else if (outcome == BACKUP_GOOD &&
+	    delete_node(tree, FAILED_BACKUP_PATH) != BK_OK &&
 	    exists(tree, FAILED_BACKUP_PATH))
 		bk_log(BK_LOG_WARNING,
 		    "cannot update the metadata store; 'bk-ledger status' and the metrics will report a failed backup");
@@ -86,10 +87,24 @@ last_backup_end(const struct bk_tree *tree, bool has_succeeded)
 	(void)delete_node(tree, BACKING_UP_PATH);
 }
 
-void
-last_backup_record(const struct bk_tree *tree, int64_t time_ms)
+static enum bk_status
+write_incomplete(const struct bk_tree *tree, int64_t time_ms)
 {
-	enum bk_status status = write_time(tree, LAST_BACKUP_PATH, time_ms);
+	enum bk_status status =
+	    write_time(tree, INCOMPLETE_BACKUP_PATH, time_ms);
+
+	return (status == BK_OK ?
+		write_time(tree, FAILED_BACKUP_PATH, time_ms) :
+		status);
+}
+
+void
+last_backup_record(const struct bk_tree *tree, int64_t time_ms,
+    bool is_complete)
+{
+	enum bk_status status = is_complete ?
+	    write_time(tree, LAST_BACKUP_PATH, time_ms) :
+	    write_incomplete(tree, time_ms);
 
 	/* Without a record, no alert expects backups, and cron would mail the warning daily. */
 	if (status != BK_EACCESS || exists(tree, LAST_BACKUP_PATH))
@@ -133,9 +148,16 @@ last_backup_read(const struct bk_tree *tree, struct last_backup *last)
 {
 	enum bk_status status =
 	    read_time(tree, LAST_BACKUP_PATH, &last->good_ms);
+	int64_t incomplete_ms;
 
-	return (
-	    status == BK_OK ? read_failure(tree, &last->failed_ms) : status);
+	last->is_incomplete = false;
+	if (status != BK_OK ||
+	    (status = read_failure(tree, &last->failed_ms)) != BK_OK ||
+	    last->failed_ms <= LAST_BACKUP_UNREADABLE)
+		return (status);
+	status = read_time(tree, INCOMPLETE_BACKUP_PATH, &incomplete_ms);
+	last->is_incomplete = incomplete_ms == last->failed_ms;
+	return (status);
 }
 
 static void
@@ -160,6 +182,7 @@ last_backup_move(const struct bk_tree *from, const struct bk_tree *to)
 {
 	move_node(from, to, LAST_BACKUP_PATH);
 	move_node(from, to, FAILED_BACKUP_PATH);
+	move_node(from, to, INCOMPLETE_BACKUP_PATH);
 }
 
 enum bk_status
@@ -167,6 +190,8 @@ last_backup_forget(const struct bk_tree *tree)
 {
 	enum bk_status status = delete_node(tree, LAST_BACKUP_PATH);
 
+	if (status == BK_OK)
+		status = delete_node(tree, INCOMPLETE_BACKUP_PATH);
 	return (
 	    status == BK_OK ? delete_node(tree, FAILED_BACKUP_PATH) : status);
 }

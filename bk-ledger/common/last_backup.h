@@ -7,6 +7,9 @@
  * A backup that is killed cannot record its failure. Each attempt therefore creates that
  * record when it begins, together with an ephemeral node. No failure is reported while
  * that node exists.
+ *
+ * An incomplete backup counts as a failure. A further record with the same time tells it from
+ * other failures.
  */
 #ifndef LEDGER_LAST_BACKUP_H
 #define LEDGER_LAST_BACKUP_H
@@ -15,6 +18,7 @@
 
 #define LAST_BACKUP_PATH "-bk/last-backup"
 #define FAILED_BACKUP_PATH "-bk/failed-backup"
+#define INCOMPLETE_BACKUP_PATH "-bk/incomplete-backup"
 #define BACKING_UP_PATH "-bk/backing-up"
 
 #define LAST_BACKUP_NONE (-1)
@@ -22,17 +26,21 @@
  * so that an alert on the age fires. */
 #define LAST_BACKUP_UNREADABLE 0
 
-/* Each member is a recorded time, or one of the two values above. */
+/* Each time is a recorded time, or one of the two values above. */
 struct last_backup {
 	int64_t good_ms;
 	int64_t failed_ms;
+	bool is_incomplete; /* The failed attempt made an incomplete backup. */
 };
+
+enum backup_outcome { BACKUP_GOOD, BACKUP_INCOMPLETE, BACKUP_FAILED };
 
 /* Call these before and after an attempt to make a backup. Their errors do not affect it. */
 void last_backup_begin(const struct bk_tree *tree);
-void last_backup_end(const struct bk_tree *tree, bool has_succeeded);
-/* Record the time of a good backup. A failure is only logged. */
-void last_backup_record(const struct bk_tree *tree, int64_t time_ms);
+void last_backup_end(const struct bk_tree *tree, enum backup_outcome outcome);
+/* Record the time of a backup. A failure is only logged. */
+void last_backup_record(const struct bk_tree *tree, int64_t time_ms,
+    bool is_complete);
 enum bk_status last_backup_read(const struct bk_tree *tree,
     struct last_backup *last);
 /* Copy the records to the store to which the cluster has moved, unless that store has them.

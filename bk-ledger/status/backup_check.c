@@ -1,5 +1,6 @@
 /*
- * backup_check.c - shows the time of the last good backup, and warns of a later failure.
+ * backup_check.c - shows the time of the last good backup, and warns of a failed or
+ * incomplete one since.
  *
  * The check finds no problems, because only the operator knows how old a backup may be.
  */
@@ -47,6 +48,20 @@ report_failure(struct health *h, int64_t time_ms)
 	    "if the cluster needs no backups");
 }
 
+static void
+report_incomplete(struct health *h, int64_t time_ms)
+{
+	char date[BK_LOCAL_TIME];
+
+	bk_local_time(time_ms, false, date);
+	health_number(h, HEALTH_BACKUP, "failed_ms", time_ms);
+	health_number(h, HEALTH_BACKUP, "incomplete_ms", time_ms);
+	health_warning(h, HEALTH_BACKUP,
+	    "the last backup, at %s, is incomplete", date);
+	health_fix_ledger(h, "check --deep", NULL,
+	    "to find the cause, and then back up again");
+}
+
 enum bk_status
 check_backup(struct survey *v)
 {
@@ -63,7 +78,9 @@ check_backup(struct survey *v)
 		    "the time of the last good backup cannot be read");
 	else
 		report_time(v->health, last.good_ms);
-	if (last.failed_ms != LAST_BACKUP_NONE)
+	if (last.is_incomplete)
+		report_incomplete(v->health, last.failed_ms);
+	else if (last.failed_ms != LAST_BACKUP_NONE)
 		report_failure(v->health, last.failed_ms);
 	return (BK_OK);
 }

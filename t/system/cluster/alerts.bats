@@ -283,13 +283,15 @@ run_cron_job() {
 	bk-add -m precious app
 	bk-ledger backup saved
 	cp -a cluster copy
-	silent BookieDamaged LedgersUnderreplicated BackupTooOld BookieCollectionHeld
+	silent BookieDamaged LedgersUnderreplicated BackupTooOld BackupIncomplete BookieCollectionHeld
 	with_clock -3d bk-ledger backup old
 	fires BackupTooOld
 	bk-add -m newer later
 	corrupt b1 precious
 	stop b1
 	bookie b1
+	run -1 bk-ledger backup damaged
+	fires BackupIncomplete
 	run -1 bk-ledger bookie --scrub "127.0.0.1:${port[b1]}"
 	fires BookieDamaged LedgersUnderreplicated
 	stop b1
