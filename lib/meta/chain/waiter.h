@@ -23,7 +23,8 @@ enum bk_waiter_field {
 };
 
 /* The strings may be followed by a command that gives the shipper a log of its own. This
- * byte follows each of its words. */
+ * byte follows each of its words. A gate checks none of this, so a reader may suggest the
+ * command only if the store has no gate. */
 #define BK_WAITER_WORD_END '\x1f'
 
 /* Return string number `index` of a record, or NULL if there is none. */
