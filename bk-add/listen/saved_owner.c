@@ -24,7 +24,8 @@ set_dir(struct saved_owner *owner, const char *user_dir)
 	const char *unit_dirs = getenv("STATE_DIRECTORY");
 	int len = 0;
 
-	if (unit_dirs != NULL && *unit_dirs == '/')
+	owner->is_in_user_dir = unit_dirs == NULL || *unit_dirs != '/';
+	if (!owner->is_in_user_dir)
 		len = snprintf(owner->dir, SAVED_DIR_SIZE, "%.*s",
 		    (int)strcspn(unit_dirs, ":"), unit_dirs);
 	else if (user_dir != NULL)
@@ -82,6 +83,19 @@ saved_owner_has_name(const struct saved_owner *owner, const char *name)
 	return (number_of(owner, name, &rest) > 0 && *rest == '\0');
 }
 
+/* The user's state directory may later hold a cluster, so it must be private too. */
+static int
+make_dir(const struct saved_owner *owner)
+{
+	char *user_dir = owner->is_in_user_dir ? bk_local_dir() : NULL;
+
+	/* A failure recurs for the subdirectory. */
+	if (user_dir != NULL)
+		(void)bk_dir_make_anywhere(user_dir);
+	free(user_dir);
+	return (bk_dir_make_anywhere(owner->dir));
+}
+
 /* Another process removes an empty file that is not locked yet. That fails with EEXIST
  * too, so that the caller tries the next name. */
 static int
@@ -109,8 +123,7 @@ saved_owner_create(const struct saved_owner *owner, char path[PATH_MAX])
 	DIR *dir;
 	int fd;
 
-	if (bk_dir_make_anywhere(owner->dir) == -1 ||
-	    (dir = opendir(owner->dir)) == NULL)
+	if (make_dir(owner) == -1 || (dir = opendir(owner->dir)) == NULL)
 		return (-1);
 	while (bk_dir_next(dir, &name) == 1)
 		last = MAX(last, number_of(owner, name, NULL));

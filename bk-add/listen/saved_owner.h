@@ -13,6 +13,7 @@ struct saved_owner {
 	char cluster[PATH_MAX]; /* The cluster's URI. */
 	char *instance; /* Its instance id, or NULL while that is unknown. */
 	char dir[SAVED_DIR_SIZE]; /* "" if there is no state directory. */
+	bool is_in_user_dir;      /* False if systemd provides the directory. */
 	char prefix[24];          /* The start of the files' names. */
 };
 

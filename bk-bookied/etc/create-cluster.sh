@@ -2,6 +2,7 @@
 # Unless /etc/bk/config sets a cluster, creates one on this machine for root and the
 # members of the group bk-users, and makes it the default. Run this script as root.
 set -eu
+umask 022
 
 dir=/var/lib/bk-cluster
 
