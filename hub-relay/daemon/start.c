@@ -105,9 +105,10 @@ static int
 listen_at(struct relay *r)
 {
 	int status = EX_OSERR;
-	char *address = is_local() && r->inherited->how == BK_START_PLAIN ?
-	    local_address(&status) :
-	    strdup(BK_HUB_PORT);
+	bool needs_default = r->inherited->how == BK_START_PLAIN &&
+	    r->options->run.listen.n == 0;
+	char *address = is_local() && needs_default ? local_address(&status) :
+						      strdup(BK_HUB_PORT);
 
 	if (address == NULL)
 		return (status);
