@@ -5,13 +5,18 @@
 # shellcheck disable=SC2154 # variables of the other scripts of bk-server
 
 # inherit_single_keys DIR: admitted machines know the single server by its key, so the new
-# servers keep that key, and the peers that were added by hand.
+# servers keep that key, and the peers that were added by hand. The groups of a restricted
+# server keep their keys too, which its running programs use.
 inherit_single_keys() {
 	local old=${gate_file%/*} added
 	[ -e "$gate_file" ] || return 0
 	cp -p "$old/server.key" "$1"
-	added=$(grep -v '^\*' "$1/peers")
-	{ grep -v '^client/users[[:blank:]]' "$old/peers" && echo "$added"; } >"$1/peers"
+	if keys=$old is_restricted; then
+		cp -p "$old"/{users.key,writers.key,peers} "$1"
+	else
+		added=$(grep -v '^\*' "$1/peers")
+		{ grep -v '^client/users[[:blank:]]' "$old/peers" && echo "$added"; } >"$1/peers"
+	fi
 	keys=$1 merge_revoked "$old"
 }
 

@@ -3,6 +3,9 @@
 # of keys appears by a rename, so it is complete or absent.
 # shellcheck disable=SC2154 # variables of machines.sh
 
+users_rights='read monitor'
+writers_rights='add read publish subscribe monitor'
+
 # Sets $new to a private directory that disappears at the exit.
 make_scratch() {
 	mkdir -p /etc/bk
@@ -91,8 +94,8 @@ create_program_keys() {
 	server=$(make_key "$1/server.key" bk:root 600)
 	users=$(make_key "$1/users.key" bin:bk-users 640)
 	writers=$(make_key "$1/writers.key" bin:bk-writers 640)
-	printf '%s\n' "* $server" "client/users $users read monitor" \
-	    "client/writers $writers add read publish subscribe monitor" >"$1/peers"
+	printf '%s\n' "* $server" "client/users $users $users_rights" \
+	    "client/writers $writers $writers_rights" >"$1/peers"
 	chmod 644 "$1/peers"
 }
 

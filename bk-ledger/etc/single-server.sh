@@ -1,6 +1,9 @@
 #!/bin/bash
 # single-server.sh: a cluster of one server, which keeps the embedded metadata store of
 # bk-cluster, and serves it to other machines through bk-gate.
+#
+# On a restricted server, only root and bk open the store, and the groups bk-users and
+# bk-writers use the gate. On any other, bk-users shares the store, and has all rights.
 # shellcheck disable=SC2154 # variables of machines.sh and server-keys.sh
 
 gate_port=3180
@@ -76,12 +79,37 @@ write_addresses() {
 	put_file "$1/addresses" "$text" "$1/config"
 }
 
+is_restricted() {
+	grep -qsxF "key-file $keys/writers.key" "$keys/config"
+}
+
+# is_shared STORE: its group may write it.
+is_shared() {
+	[ -n "$(find -H "$1" -maxdepth 0 -perm -g=w 2>/dev/null)" ]
+}
+
+# close_store STORE: the directory comes first, so that its former users cannot swap files
+# meanwhile. The files follow, because those users may own some, or have links to them.
+close_store() {
+	chown bk:bk "$1"
+	chmod 00700 "$1"
+	# Sessions remove their files at any time, which is not an error.
+	chown -fRP bk:bk "$1/" || :
+	setpriv --reuid bk --regid bk --clear-groups chmod -fR go=,g-s "$1/" || :
+	sync "$1"
+}
+
 # Creates the store unless it exists, so that machines can be admitted before the first start.
 create_store() {
 	local dir
 	dir=$(find_store)
 	[ -d "${dir%/*}" ] || install -d -m 755 "${dir%/*}"
-	[ -d "$dir" ] || install -d -o bk -g bk-users -m 2770 "$dir"
+	if is_restricted; then
+		[ -d "$dir" ] || install -d -o bk -g bk -m 700 "$dir"
+		! is_shared "$dir" || close_store "$dir"
+	else
+		[ -d "$dir" ] || install -d -o bk -g bk-users -m 2770 "$dir"
+	fi
 	[ "$(setting cluster %w)" != 'built in' ] || add_setting cluster "local:$dir"
 	[ -e "$dir/data.mdb" ] || setpriv --reuid bk --regid bk --init-groups \
 	    /usr/local/bin/bk-ledger cluster init -q -C /etc/bk/config >/dev/null
@@ -102,6 +130,12 @@ restart_daemons() {
 	! has_systemd || systemctl try-restart 'bk-bookied*.service' 'hub-relay*.service'
 }
 
+# inetd gives a program only the one group that its line names.
+report_inetd_lines() {
+	! is_restricted || ! grep -qsE '^[^#]*[:.]bk-users[[:blank:]]' /etc/inetd.conf ||
+	    say 'bk-users can only read here, so replace it with bk-writers in /etc/inetd.conf'
+}
+
 # make_key FILE OWNER MODE: prints the public key.
 make_key() {
 	/usr/local/sbin/bk-bookied -C /dev/null --keygen "$1"
@@ -109,22 +143,26 @@ make_key() {
 	chmod "$3" "$1"
 }
 
-# The group bk-users can write the store directly, so its key has all rights too. A program
-# refuses a group-readable key that its user owns, so the key belongs to "bin".
+# A store that a group already shares, such as that of bk-cluster, keeps its users. They can
+# write it directly, so their key has all rights too.
 make_single_keys() {
-	local dir server users
+	local dir store_dir names=(users writers server)
 	[ ! -e /etc/bk/client-keys ] || refuse_keys "this machine has another cluster's keys"
-	find_store >/dev/null
+	store_dir=$(find_store)
 	make_scratch
 	dir=$new/server-keys
 	install -d -m 755 "$dir"
-	server=$(make_key "$dir/server.key" bk:root 600)
-	users=$(make_key "$dir/users.key" bin:bk-users 640)
-	printf '%s\n' "* $server" "client/users $users add read publish subscribe monitor admin" \
-	    >"$dir/peers"
-	printf '%s\n' '# A program uses the last key-file that it may read.' \
-	    "key-file $keys/users.key" "key-file $keys/server.key" "peers-file $keys/peers" \
-	    'include addresses' >"$dir/config"
+	create_program_keys "$dir"
+	if is_shared "$store_dir"; then
+		names=(users server)
+		rm "$dir/writers.key"
+		sed -i "/^client.writers /d; s/ $users_rights\$/ $writers_rights admin/" "$dir/peers"
+	fi
+	{
+		echo '# A program uses the last key-file that it may read.'
+		printf "key-file $keys/%s.key\\n" "${names[@]}"
+		printf '%s\n' "peers-file $keys/peers" 'include addresses'
+	} >"$dir/config"
 	echo "$gate" >"$dir/gate"
 	chmod 644 "$dir"/{peers,config,gate}
 	write_addresses "$dir"
@@ -151,6 +189,7 @@ single_keys() {
 	    refuse_keys "$keys belongs to the server $(<"$gate_file")"
 	prepare_single_server
 	restart_daemons
+	report_inetd_lines
 }
 
 # Installs the saved keys of a single server from $new. Revocations are only ever added.
@@ -171,6 +210,7 @@ import_single_server() {
 	fi
 	prepare_single_server
 	restart_daemons
+	report_inetd_lines
 }
 
 list_missing_on_single_server() {

@@ -102,14 +102,23 @@ use_configured(struct hubs *h)
 
 /* The functions below look up the hubs in the metadata store. */
 
-/* The users of a shared embedded store prefer a socket in it, which needs no key. */
+/* The users of an embedded store prefer a socket in it, which needs no key. */
+static bool
+has_socket_in_store(const struct hubs *h, const struct bk_hub_info *at)
+{
+	const char *dir = h->uri.dir, *path = at->unix_path;
+
+	if (dir == NULL || *path == '\0')
+		return (false);
+	return (bk_shared_dir_contains(path) ||
+	    (strncmp(path, dir, strlen(dir)) == 0 && path[strlen(dir)] == '/'));
+}
+
 static enum bk_status
 add_hub(struct hubs *h, const struct bk_hub_info *at)
 {
-	bool is_shared = h->uri.dir != NULL && at->unix_path[0] != '\0' &&
-	    bk_shared_dir_contains(at->unix_path);
 	char *text;
-	int n = at->tcp[0] != '\0' && !is_shared ?
+	int n = at->tcp[0] != '\0' && !has_socket_in_store(h, at) ?
 	    asprintf(&text, "tcp://%s", at->tcp) :
 	    asprintf(&text, "unix:%s", at->unix_path);
 

@@ -4,6 +4,7 @@
 
 #include "base/file/access_error.h"
 #include "base/log/log.h"
+#include "base/text/text.h"
 #include "config/opt/common.h"
 #include "config/opt/opt_impl.h"
 #include "config/opt/profile.h"
@@ -146,6 +147,48 @@ may_exist(const char *path)
 	return (access(path, F_OK) == 0 || errno == EACCES);
 }
 
+/* Return whether the lines so far select an embedded store that the user may not enter. */
+static bool
+has_closed_store(void)
+{
+	static const char prefix[] = "local:/";
+	const struct bk_config_entry *e = bk_config_next("", "cluster", NULL);
+
+	return (e != NULL &&
+	    strncmp(e->line.value, prefix, strlen(prefix)) == 0 &&
+	    faccessat(AT_FDCWD, strchr(e->line.value, '/'), X_OK, AT_EACCESS) ==
+		-1 &&
+	    errno == EACCES);
+}
+
+/* On a single server, the users who may not open the store reach it through the gate. */
+static int
+select_gate(struct loading *l)
+{
+	struct bk_config_line line = {.name = "cluster",
+	    .where = BK_SINGLE_GATE ":1"};
+	const char *why = NULL;
+	struct bk_buf file;
+	char uri[320];
+
+	if (access(BK_SINGLE_GATE, F_OK) == -1 || !has_closed_store())
+		return (0);
+	if (bk_text_load(open(BK_SINGLE_GATE, O_RDONLY | O_CLOEXEC),
+		BK_TEXT_FILE_MAX, &file) == -1) {
+		why = bk_access_error(BK_SINGLE_GATE, errno);
+	} else {
+		(void)snprintf(uri, sizeof(uri), "bk://%.*s",
+		    (int)bk_buf_len(&file), (const char *)bk_buf_head(&file));
+		bk_text_unload(&file);
+		uri[strcspn(uri, "\n")] = '\0';
+		line.value = line.literal = uri;
+		if (append(l, &line, &why) == 0)
+			return (0);
+	}
+	bk_log(BK_LOG_ERROR, "%s: %s", BK_SINGLE_GATE, why);
+	return (-1);
+}
+
 /* An inaccessible directory of credentials is an error, so that no server runs unsecured.
  * If the configuration names a key itself, the directory only happens to have that name. */
 static int
@@ -157,7 +200,8 @@ read_system(struct loading *l, const char *path, bool is_required)
 
 	if (read_file(l, BK_CONFIG_MACHINE, false) == -1 ||
 	    (is_visible && read_file(l, keys, false) == -1) ||
-	    read_file(l, path, is_required) == -1)
+	    read_file(l, path, is_required) == -1 ||
+	    (is_visible && select_gate(l) == -1))
 		return (-1);
 	for (const struct bk_config_entry *e = bk_config_entries(); e != NULL;
 	     e = e->next)

@@ -13,6 +13,8 @@
 /* The directories in /etc/bk that "bk-ledger cluster credentials" creates. */
 #define BK_SERVER_KEYS "server-keys"
 #define BK_CLIENT_KEYS "client-keys"
+/* Only a single server has this file, which holds the HOST:PORT of its gate. */
+#define BK_SINGLE_GATE "/etc/bk/" BK_SERVER_KEYS "/gate"
 
 struct bk_config_entry {
 	const struct bk_setting *setting;

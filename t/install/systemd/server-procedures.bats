@@ -129,6 +129,7 @@ cron_ships() {
 	ssh web2 usermod -aG bk-writers alice
 	cron_ships 1
 	start_work web1
+	start_work one
 	ssh web2 'mkfifo /run/lines; systemd-run --unit piped sh -c "exec bk-add piped.web2 <>/run/lines"
 	    echo 1 >/run/lines'
 	{ etc_files web1; etc_files web2; } >before

@@ -7,6 +7,7 @@
 # shellcheck disable=SC2016,SC2029,SC2154 # shells of the machines; variables of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/examples
+load ../../lib/shell/modes
 load ../../lib/shell/servers
 load ../../lib/shell/server-work
 
@@ -30,6 +31,14 @@ excludes_thief() {
 	done
 }
 
+# Only the groups' keys, the settings and the public keys are open to users besides bk.
+has_private_secrets() {
+	ssh one "find /etc/bk/*-keys /{var/lib,run}/bk-* -printf '$mode_format'" |
+	    has_private_files 'bk:*' 'd 755 root:root @(/etc/bk/server-keys|/var/lib/bk-cluster)' \
+		'f 644 root:root */@(config|peers|started|transport)' 'f 644 bk:bk */admitted' \
+		'f 640 bin:bk-users */users.key' 'f 640 bin:bk-writers */writers.key'
+}
+
 @test "rekey replaces all secrets despite a lock-out, and lists the admitted machines" {
 	boot one web1
 	create_single_server
@@ -37,6 +46,7 @@ excludes_thief() {
 	    sed -i s,client/users,renamed, /etc/bk/server-keys/peers'
 	follow 'Admitting a client machine'
 	ssh web1 bk-add -m first log.web1
+	has_private_secrets
 	steal one
 	ssh one bk-server export server >old.tgz
 	refuses 73 'is a client' web1 bk-server import --replace <old.tgz
@@ -51,6 +61,7 @@ excludes_thief() {
 	ssh one 'systemctl start bk-server; bk-server wait
 	    grep -x "10.9.9.8 plain" /etc/bk/server-keys/peers'
 	excludes_thief
+	has_private_secrets
 	etc_files one >before
 	refuses 73 "'rekey', add --force" one bk-server import --replace <old.tgz
 	refuses 75 'systemctl stop' one bk-server import --replace --force <old.tgz

@@ -7,6 +7,7 @@
 # shellcheck disable=SC2016,SC2029,SC2034,SC2154 # shells of the machines; variables of common.bash
 load ../../lib/shell/common
 load ../../lib/shell/examples
+load ../../lib/shell/modes
 load ../../lib/shell/servers
 
 servers=(logs web7 web8)
@@ -47,6 +48,32 @@ await_lines() {
 	wait_until 120 has_lines app.web8 "$1"
 }
 
+# Starts the other supplied clients on the server itself.
+start_units() {
+	ssh logs 'mkdir /var/log/shop; echo "COMMAND=bk-add results" >/etc/bk/sub-work.env
+	    systemctl enable --now bk-ship-dir@shop bk-journal bk-listen.socket hub-sub@work'
+}
+
+# await_units N: each of those units handles the number N, after all smaller ones.
+await_units() {
+	local log
+	wait_until 300 ssh logs hub-sub -s work --lag work
+	ssh logs "echo $1 >>/var/log/shop/a.log; echo $1 >/dev/tcp/127.0.0.1/5140
+	    hub-pub --wait -m $1 work; echo mark-$1 | systemd-cat"
+	for log in shop.logs.a.log received.logs results; do
+		wait_until 300 has_lines $log "$1"
+	done
+	wait_until 300 ssh logs "bk-read journal.logs | grep mark-$1 >/dev/null"
+}
+
+# alice is a member of bk-users.
+limits_groups() {
+	machines user logs bk-read app.logs >/dev/null
+	run -77 machines user logs bk-ledger delete -y app.logs
+	run -77 machines user logs hub-pub -m job work
+	run ! machines user logs ls /var/lib/bk-cluster/store
+}
+
 # bats test_tags=release
 @test "the README's single server survives a reboot, and is restored onto a fresh machine" {
 	boot logs web7 web8
@@ -80,6 +107,7 @@ await_lines() {
 	    $(display bk-server.8 'Restoring a single server' 2)"
 	[[ $output = *'admits web7'* && $output = *'admits web8'* && $output != *'admits old'* ]]
 	await_lines 400
+	[ "$(ssh logs stat -c %a /var/lib/bk-cluster/store)" = 700 ]
 	wait_until 120 has_lines received.web7 2
 	ssh logs bk-server revoke web7
 	run -77 ssh web7 bk-add -m late other.web7
@@ -182,4 +210,42 @@ await_lines() {
 	ssh logs systemctl start bk-bookied@b3
 	ssh web7 bk-add -E 3 -W 3 -A 3 -m line wide.web7
 	wait_until 120 machines user logs bk-ledger status
+
+	start_units
+	await_units 1
+	ssh logs "$(ssh logs 'bk-ledger status -J || :' |
+	    jq -r '.warnings[] | select(.problem | contains("bk-users")) | .fix')"
+	limits_groups
+	await_units 2
+	ssh logs 'seq 21 30 >>/var/log/app.log'
+	wait_until 300 has_lines app.logs 30
+	ssh web7 bk-add -m line app.web7
+}
+
+@test "the units and the inetd line of a new single server work through its gate" {
+	boot logs
+	start_server
+	ssh logs 'usermod -aG bk-users alice; seq 10 >/var/log/app.log
+	    systemctl enable --now bk-ship@app bk-bookied@b2'
+	start_units
+	await_units 1
+	wait_until 300 has_lines app.logs 10
+	limits_groups
+	machines reboot logs
+	await_units 2
+	ssh logs 'systemctl start bk-backup bk-index bk-compact'
+	prints_nothing ssh logs 'systemctl --no-legend --failed list-units "bk-*" "hub-*"'
+	ssh logs "find /etc/bk/*-keys /var/lib/bk-* -printf '$mode_format'" | has_private_files 'bk:*' \
+	    'd 755 root:root @(/etc/bk/server-keys|/var/lib/bk-cluster)' \
+	    'f 644 root:root */@(addresses|config|gate|peers)' \
+	    'f 640 bin:bk-users */users.key' 'f 640 bin:bk-writers */writers.key'
+
+	# The machine has the host's release, so it borrows the host's inetd.
+	ldd /usr/sbin/inetd | grep -oP '=> /\K\S+' | tar -chC / usr/sbin/inetd -T - |
+	    ssh logs tar -xC / --skip-old-files
+	readme_block 5 | sed s/bk-users/bk-writers/ | ssh logs 'cat >/etc/inetd.conf'
+	ssh logs 'echo tcp 6 TCP >>/etc/protocols; systemctl stop bk-listen.socket bk-listen
+	    systemd-run --unit inetd /usr/sbin/inetd -i'
+	wait_until 300 ssh logs 'echo 3 >/dev/tcp/127.0.0.1/5140'
+	wait_until 300 has_lines received.logs 3
 }
