@@ -35,7 +35,7 @@ excludes_thief() {
 has_private_secrets() {
 	ssh one "find /etc/bk/*-keys /{var/lib,run}/bk-* -printf '$mode_format'" |
 	    has_private_files 'bk:*' 'd 755 root:root @(/etc/bk/server-keys|/var/lib/bk-cluster)' \
-		'f 644 root:root */@(config|peers|started|transport)' 'f 644 bk:bk */admitted' \
+		'f 644 root:root */@(config|peers|started|transport)' 'f 644 bk:bk */admitted?(.origin)' \
 		'f 640 bin:bk-users */users.key' 'f 640 bin:bk-writers */writers.key'
 }
 

@@ -126,7 +126,7 @@ warning() {
 	has_three_servers_rights
 	prints_nothing warning
 	as root 'bk-server admit old; bk-server revoke old; bk-server export server' >/dev/null
-	has_server_modes "$writers_key" 'f 644 bk:bk /var/lib/bk-*/admitted'
+	has_server_modes "$writers_key" 'f 644 bk:bk /var/lib/bk-*/admitted?(.origin)'
 
 	stop gate
 	[ "$(as root 'hub-pub -m direct jobs; hub-sub -s worker -c 1 jobs')" = direct ]

@@ -43,7 +43,7 @@ use_cluster() {
 }
 
 @test "the files and sockets of a server's daemons are closed to other users" {
-	local gate public_keys='f 644 * made/data/admitted'
+	local gate public_keys='f 644 * made/data/admitted?(.origin)'
 	gate=127.0.0.1:$(free_port)
 	bk-ledger keygen made/seal.key
 	echo "* $(bk-bookied --keygen made/server.key)" >peers
