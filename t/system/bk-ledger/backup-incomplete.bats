@@ -254,3 +254,13 @@ page_of() {
 	diff -r before saved
 	bk-ledger metrics | grep -x 'bk_cluster_last_backup_failed 1'
 }
+
+@test "a key that may not read the hubs' ledgers makes no backup" {
+	new_gated_cluster
+	start_hub h1 --shards 1 -E 1 -W 1 -A 1
+	hub-sub -s reader --drain news
+	hub-pub -m secret news
+	admit_machine reader read
+	run -77 on reader bk-ledger backup saved
+	[ "$(count_files saved/manifests)" -eq 0 ]
+}

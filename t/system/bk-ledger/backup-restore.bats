@@ -52,8 +52,8 @@ everything() {
 	seq 2 | xargs -n 1 bk-add forced -m
 	bk-ledger delete -y --force "$(bk-ledger list -o '%l\n' forced | sed -n 1p)"
 	corrupt b1 49999
-	run ! bk-ledger backup saved
-	run -66 bk-ledger restore -n saved
+	run -1 bk-ledger backup saved
+	run -1 bk-ledger restore -n saved
 	give_up "$(bk-ledger list -o %l app)"
 	seq -f "line%g $(printf %60000s '')" 1200 | bk-add indexed
 	bk-ledger index indexed
