@@ -56,10 +56,14 @@ manifests() {
 @test "gaps of any length cost only their entries, and every command names them" {
 	local gap far open empty command
 	two_machines
-	bad_ledger 3 -1:0 0:2 2:3 && gap=$new
-	bad_ledger $huge -1:0 0:5000000 && far=$new
-	bad_ledger open -1:0 $((huge - 1)):$huge && open=$new
-	bad_ledger $((1 << 62)) && empty=$new
+	bad_ledger 3 -1:0 0:2 2:3
+	gap=$new
+	bad_ledger $huge -1:0 0:5000000
+	far=$new
+	bad_ledger open -1:0 $((huge - 1)):$huge
+	open=$new
+	bad_ledger $((1 << 62))
+	empty=$new
 	for command in backup 'restore -n'; do
 		# shellcheck disable=SC2086 # The command has several words.
 		run -1 timeout 120 bk-ledger $command saved
@@ -82,7 +86,8 @@ manifests() {
 @test "an invalid length or an entry that was never confirmed leaves a backup complete" {
 	local negative
 	two_machines
-	bad_ledger open -1:0:-7 && negative=$new
+	bad_ledger open -1:0:-7
+	negative=$new
 	bad_ledger open -1:0:9223372036854775807
 	bad_ledger open -1:0 -1:$huge
 	bk-ledger backup saved
