@@ -192,7 +192,8 @@ open_store(struct gate_client *c)
 		return (status);
 	if (gate->runtime == NULL)
 		return (BK_ESTORE);
-	c->rules = rules_peer_new(&c->tree, &gate->runtime->client, &c->peer);
+	c->rules = rules_peer_new(&c->tree, &gate->runtime->client, &c->peer,
+	    &c->session->account->growth);
 	return (c->rules != NULL ? BK_OK : BK_ENOMEM);
 }
 

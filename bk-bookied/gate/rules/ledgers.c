@@ -6,6 +6,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include "bk-bookied/gate/rules/growth.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
 #include "client/ledger/outliers.h"
@@ -236,8 +237,8 @@ store_moved(struct check *k, struct bk_meta_op *op,
 	enum bk_status status = encode_next(k, op, w);
 
 	if (status == BK_OK)
-		status = bk_node_set(k->tree->meta, op->path, op->data,
-		    op->version, NULL);
+		status = growth_set(k->peer->growth, k->tree, k->peer->conn, op,
+		    k->why);
 	return (status == BK_OK ? BK_EVERSION : status);
 }
 

@@ -14,14 +14,15 @@
 
 struct rules_peer *
 rules_peer_new(const struct bk_tree *tree, struct bk_client *client,
-    struct bk_server_conn *conn)
+    struct bk_server_conn *conn, struct growth *growth)
 {
 	struct rules_peer *peer = malloc(sizeof(*peer));
 
 	if (peer != NULL)
 		*peer = (struct rules_peer){.tree = tree,
 		    .client = client,
-		    .conn = conn};
+		    .conn = conn,
+		    .growth = growth};
 	return (peer);
 }
 

@@ -15,12 +15,15 @@
 #define RULES_WHY 400
 
 struct rules_peer; /* The state of one connection. */
+struct growth;
 
 /* The rules use `tree` for all reads and writes, and `client` to reach the bookies.
  * `conn` must be authenticated, and stay connected until rules_peer_free(). Its rights
- * may change at any time. Returns NULL when out of memory. */
+ * may change at any time. The rules charge their own writes for the peer to `growth`.
+ * Returns NULL when out of memory. */
 struct rules_peer *rules_peer_new(const struct bk_tree *tree,
-    struct bk_client *client, struct bk_server_conn *conn);
+    struct bk_client *client, struct bk_server_conn *conn,
+    struct growth *growth);
 void rules_peer_free(struct rules_peer *peer);
 /* Return the bytes of the names that are cached for a peer, which may be NULL. */
 size_t rules_peer_size(const struct rules_peer *peer);

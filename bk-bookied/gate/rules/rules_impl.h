@@ -10,6 +10,7 @@ struct rules_peer {
 	const struct bk_tree *tree;
 	struct bk_client *client;
 	struct bk_server_conn *conn;
+	struct growth *growth;
 	struct known_log *logs; /* The names of chains, by id. */
 	size_t log_bytes;       /* Their size. */
 	size_t nvisible; /* The number of names that the last search found. */
