@@ -86,8 +86,7 @@ umount /srv/disk
 mount_disk 8m
 follow advice 'bookie b3 is down' 3
 systemctl start bk-bookied@b3
-exits 1 follow advice 'no available copy' >remedies
-edit='s/$/ -y/' follow sed -n 's/.*\tgive up: //p' remedies
+edit='s/$/ -y/' follow advice 'all their bookies responded'
 exits 1 reports 'no available copy'
 exits 1 bk-read striped >remaining
 prints 20 grep -cxFf numbers remaining
