@@ -44,6 +44,14 @@ backup_steps() {
 	run -74 failing fdatasync ENOSPC $manifest bk-ledger backup --keep 1 saved
 	bk-ledger restore -n --from saved/manifests/000001-* saved
 	rm saved/manifests/000002-*
+	# The older backup also stays if only a file of the newest one is missing.
+	bk-add -m brief brief
+	bk-ledger backup saved
+	rm saved/ledgers/"$(bk-ledger list -o %l brief)"-*
+	bk-ledger delete -y brief
+	run -74 failing fdatasync ENOSPC $manifest bk-ledger backup --keep 1 saved
+	bk-ledger restore -n --from saved/manifests/000001-* saved
+	rm saved/manifests/000002-*
 
 	bk-ledger backup saved
 	bk-add -m 3 new
