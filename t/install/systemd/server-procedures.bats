@@ -149,6 +149,11 @@ cron_ships() {
 	await_progress
 	[ "$(ssh two "bk-ledger list -o '%W\n'" | sort -u)" = 3 ]
 
+	# The first server's own shipper has lost no line.
+	ssh one systemctl disable --now feed
+	worker=one wait_until 300 has_everything
+	workers=(web1)
+
 	# Only the sandboxed units have connected from web1, and only alice does from web2.
 	machines user web2 bk-read cron.web2
 	machines kill one
