@@ -4,6 +4,7 @@
 #include "base/file/dir.h"
 #include "base/file/own_file.h"
 #include "base/file/path.h"
+#include "base/os/env_list.h"
 #include "config/opt/common.h"
 #include "connect/local.h"
 #include "crypto/digest.h"
@@ -21,13 +22,12 @@
 static void
 set_dir(struct saved_owner *owner, const char *user_dir)
 {
-	const char *unit_dirs = getenv("STATE_DIRECTORY");
+	char unit_dir[PATH_MAX];
 	int len = 0;
 
-	owner->is_in_user_dir = unit_dirs == NULL || *unit_dirs != '/';
+	owner->is_in_user_dir = bk_state_dir("bk-listen", unit_dir) == NULL;
 	if (!owner->is_in_user_dir)
-		len = snprintf(owner->dir, SAVED_DIR_SIZE, "%.*s",
-		    (int)strcspn(unit_dirs, ":"), unit_dirs);
+		len = snprintf(owner->dir, SAVED_DIR_SIZE, "%s", unit_dir);
 	else if (user_dir != NULL)
 		len =
 		    snprintf(owner->dir, SAVED_DIR_SIZE, "%s/listen", user_dir);

@@ -1,4 +1,5 @@
 /* main.c - starts bk-gate, handles its signals and shuts it down. */
+#include "base/os/env_list.h"
 #include "bk-bookied/gate/gate.h"
 #include "config/keys/trust_config.h"
 #include "daemon/admission/follow.h"
@@ -167,12 +168,13 @@ static struct bk_admission *
 follow_admissions(struct gate *gate, struct bk_trust *trust)
 {
 	char host[256] = "", id[sizeof(host) + sizeof(" (12345678)")];
+	char dir[PATH_MAX];
 
 	(void)gethostname(host, sizeof(host) - 1);
 	(void)snprintf(id, sizeof(id), "%s (%08" PRIx32 ")", host,
 	    randombytes_random());
 	return (bk_admission_follow(gate->store, GATE_ROOT, trust, "gate", id,
-	    getenv("STATE_DIRECTORY")));
+	    bk_state_dir("bk-gate", dir)));
 }
 
 static int

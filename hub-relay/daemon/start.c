@@ -8,6 +8,7 @@
 #include "base/file/path.h"
 #include "base/file/shared_dir.h"
 #include "base/log/log.h"
+#include "base/os/env_list.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "config/opt/config.h"
@@ -450,13 +451,14 @@ static int
 serve(struct relay *r)
 {
 	struct hub *hub = &r->hub;
+	char dir[PATH_MAX];
 
 	if (bk_trust_config_open(&hub->trust) == -1)
 		return (EX_CONFIG);
 	r->admission = bk_admission_follow(hub->runtime->meta,
 	    hub->runtime->tree.root, hub->trust, "hub",
 	    *r->self.tcp != '\0' ? r->self.tcp : r->self.id,
-	    getenv("STATE_DIRECTORY"));
+	    bk_state_dir("bk-hub", dir));
 	r->old_keys = bk_old_keys_record(&hub->runtime->tree, hub->trust);
 	randombytes_buf(hub->key, sizeof(hub->key));
 	hub->ledger_size = bk_clamp_size(r->options->ledger_size);

@@ -1,6 +1,7 @@
 /* service.c - identifies this process's unit, and writes the record of its failed start. */
 #include "bk-add/writer/record/service.h"
 
+#include "base/os/env_list.h"
 #include "base/text/text.h"
 #include "bk-add/writer/conf/host.h"
 #include "bk-add/writer/record/record_text.h"
@@ -39,11 +40,12 @@ static struct {
 static bool
 has_connection(void)
 {
-	const char *names = getenv("LISTEN_FDNAMES");
+	char name[sizeof("connection")];
 	struct sockaddr peer;
 	socklen_t size = sizeof(peer);
 
-	return ((names != NULL && strcmp(names, "connection") == 0) ||
+	(void)bk_env_item("LISTEN_FDNAMES", 0, name, sizeof(name));
+	return (strcmp(name, "connection") == 0 ||
 	    getpeername(STDIN_FILENO, &peer, &size) == 0);
 }
 

@@ -4,6 +4,8 @@
  */
 #include "loop/listen/listen.h"
 
+#include "base/os/env_list.h"
+
 #include <bsd/stdlib.h>
 #include <bsd/string.h>
 #include <fcntl.h>
@@ -78,24 +80,9 @@ close_on_exec(int fd)
 	return (fcntl(fd, F_SETFD, flags | FD_CLOEXEC));
 }
 
-/* Copy the colon-separated names of LISTEN_FDNAMES. Missing names stay
- * empty. */
-static void
-copy_names(struct bk_inherited *in, const char *names)
-{
-	size_t len;
-
-	for (size_t i = 0; i < in->n && names != NULL; i++) {
-		len = strcspn(names, ":");
-		if (len < sizeof(in->names[i]))
-			(void)strlcpy(in->names[i], names, len + 1);
-		names = names[len] == ':' ? names + len + 1 : NULL;
-	}
-}
-
 static int
 inherit_from_systemd(struct bk_inherited *in, const char *count,
-    const char *names, bool (*is_server)(int fd), const char **why)
+    bool (*is_server)(int fd), const char **why)
 {
 	const char *parse_error;
 	size_t n;
@@ -107,9 +94,10 @@ inherit_from_systemd(struct bk_inherited *in, const char *count,
 	}
 	in->how = BK_START_SYSTEMD;
 	in->n = n;
-	copy_names(in, names);
 	for (size_t i = 0; i < n; i++) {
 		in->fds[i] = FIRST_FD + (int)i;
+		(void)bk_env_item("LISTEN_FDNAMES", i, in->names[i],
+		    sizeof(in->names[i]));
 		if (close_on_exec(in->fds[i]) == -1) {
 			*why = "LISTEN_FDS includes a descriptor that is "
 			       "not open";
@@ -146,8 +134,7 @@ find(struct bk_inherited *in, bool (*is_server)(int fd), const char **why)
 	memset(in, 0, sizeof(*in));
 	in->how = BK_START_PLAIN;
 	if (count != NULL && is_for_us(getenv("LISTEN_PID")))
-		r = inherit_from_systemd(in, count, getenv("LISTEN_FDNAMES"),
-		    is_server, why);
+		r = inherit_from_systemd(in, count, is_server, why);
 	(void)unsetenv("LISTEN_PID");
 	(void)unsetenv("LISTEN_FDS");
 	(void)unsetenv("LISTEN_FDNAMES");
