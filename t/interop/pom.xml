@@ -3,11 +3,12 @@
 Maven project for the interoperability tests. The script "run" uses it to fetch
 Apache BookKeeper, compile the sources in java/ and write the class path.
 
-Each profile selects a BookKeeper version. Profile bk-4.17.3, the reference
-version, compiles every package except old, hedwig and pulsar. Profile bk-pulsar
+Each profile bk-* selects a BookKeeper version. Profile bk-latest
+compiles every package except old, hedwig and pulsar. Profile bk-pulsar
 adds Pulsar's metadata driver for the package pulsar. The other profiles
 compile only old and harness. Profile bk-4.3.2 adds hedwig, with Apache's hub and
 its client, and omits the classes whose names start with "Later".
+Profile zookeeper lists the jars of a ZooKeeper release, and compiles nothing.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
     xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
@@ -20,22 +21,12 @@ its client, and omits the classes whose names start with "Later".
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
+    <bookkeeper>4.18.2</bookkeeper>
+    <pulsar>5.0.2</pulsar>
+    <zookeeper>3.10.0</zookeeper>
     <folder>${bookkeeper}</folder>
     <mdep.outputFile>${project.build.directory}/classpath</mdep.outputFile>
   </properties>
-
-  <dependencies>
-    <dependency>
-      <groupId>junit</groupId>
-      <artifactId>junit</artifactId>
-      <version>4.13.2</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.bookkeeper</groupId>
-      <artifactId>bookkeeper-server</artifactId>
-      <version>${bookkeeper}</version>
-    </dependency>
-  </dependencies>
 
   <build>
     <sourceDirectory>java</sourceDirectory>
@@ -66,28 +57,93 @@ its client, and omits the classes whose names start with "Later".
 
   <profiles>
     <profile>
-      <id>bk-4.17.3</id>
+      <id>zookeeper</id>
       <properties>
-        <bookkeeper>4.17.3</bookkeeper>
+        <folder>zookeeper</folder>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.zookeeper</groupId>
+          <artifactId>zookeeper</artifactId>
+          <version>${zookeeper}</version>
+        </dependency>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
+          <version>1.5.37</version>
+        </dependency>
+        <dependency>
+          <groupId>io.dropwizard.metrics</groupId>
+          <artifactId>metrics-core</artifactId>
+          <version>4.1.12.1</version>
+        </dependency>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-handler</artifactId>
+          <version>4.1.138.Final</version>
+        </dependency>
+        <dependency>
+          <groupId>org.xerial.snappy</groupId>
+          <artifactId>snappy-java</artifactId>
+          <version>1.1.10.5</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <!-- Every profile bk-* needs this one. -->
+    <profile>
+      <id>tests</id>
+      <dependencies>
+        <dependency>
+          <groupId>junit</groupId>
+          <artifactId>junit</artifactId>
+          <version>4.13.2</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.bookkeeper</groupId>
+          <artifactId>bookkeeper-server</artifactId>
+          <version>${bookkeeper}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>bk-latest</id>
+      <properties>
+        <folder>latest</folder>
         <others>%regex[(old|hedwig|pulsar)/.*]</others>
       </properties>
       <dependencies>
+        <!-- Maven Central has no later load generator. It runs on the latest client. -->
         <dependency>
           <groupId>org.apache.bookkeeper</groupId>
           <artifactId>bookkeeper-benchmark</artifactId>
           <version>4.17.3</version>
+          <exclusions>
+            <exclusion>
+              <groupId>*</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
         </dependency>
         <dependency>
           <groupId>org.apache.logging.log4j</groupId>
           <artifactId>log4j-core</artifactId>
-          <version>2.18.0</version>
+          <version>2.26.1</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.logging.log4j</groupId>
+          <artifactId>log4j-api</artifactId>
+          <version>2.26.1</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.zookeeper</groupId>
+          <artifactId>zookeeper</artifactId>
+          <version>${zookeeper}</version>
         </dependency>
       </dependencies>
     </profile>
     <profile>
       <id>bk-pulsar</id>
       <properties>
-        <bookkeeper>4.17.3</bookkeeper>
         <folder>pulsar</folder>
         <others>%regex[^(?!pulsar/|harness/|peer/).*]</others>
       </properties>
@@ -95,12 +151,17 @@ its client, and omits the classes whose names start with "Later".
         <dependency>
           <groupId>org.apache.pulsar</groupId>
           <artifactId>pulsar-metadata</artifactId>
-          <version>4.2.4</version>
+          <version>${pulsar}</version>
         </dependency>
         <dependency>
           <groupId>org.apache.bookkeeper.http</groupId>
           <artifactId>vertx-http-server</artifactId>
-          <version>4.17.3</version>
+          <version>${bookkeeper}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.zookeeper</groupId>
+          <artifactId>zookeeper</artifactId>
+          <version>${zookeeper}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -115,7 +176,7 @@ its client, and omits the classes whose names start with "Later".
         <dependency>
           <groupId>org.apache.zookeeper</groupId>
           <artifactId>zookeeper</artifactId>
-          <version>3.9.6</version>
+          <version>${zookeeper}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -129,7 +190,7 @@ its client, and omits the classes whose names start with "Later".
         <dependency>
           <groupId>org.apache.zookeeper</groupId>
           <artifactId>zookeeper</artifactId>
-          <version>3.9.6</version>
+          <version>${zookeeper}</version>
         </dependency>
       </dependencies>
     </profile>

@@ -116,7 +116,7 @@ admits_without_first_server() {
 }
 
 # bats test_tags=release
-@test "ZooKeeper 3.9 sends nothing in clear text, and needs its own netty" {
+@test "the latest ZooKeeper sends nothing in clear text, and needs its own netty" {
 	local host
 	boot "${servers[@]}" web1
 	fetch_new_zookeeper
@@ -127,5 +127,5 @@ admits_without_first_server() {
 		java_options "$host" "-cp $new_zookeeper"
 	done
 	hides_all_traffic
-	ask two srvr | grep 'version: 3\.9'
+	ask two srvr | grep 'version: 3\.10\.'
 }

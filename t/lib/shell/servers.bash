@@ -72,18 +72,11 @@ debian_jars() {
 # Downloads the newest ZooKeeper, and sets $new_zookeeper to its class path on the machines.
 # shellcheck disable=SC2034 # for the tests
 fetch_new_zookeeper() {
-	local name
-	for name in zookeeper zookeeper-jute; do
-		mvn -q dependency:copy -Dartifact=org.apache.zookeeper:$name:3.9.5 \
-		    -DoutputDirectory=machines/shared/zookeeper
-	done
-	for name in buffer codec common handler transport; do
-		mvn -q dependency:copy -Dartifact=io.netty:netty-$name:4.1.130.Final \
-		    -DoutputDirectory=machines/shared/netty
-	done
-	for name in commons-io metrics-core snappy-java slf4j-{api,simple}; do
-		ln -s "/usr/share/java/$name.jar" machines/shared/zookeeper
-	done
+	local jars
+	jars=$("$top/t/interop/run" --zookeeper) || fail "$jars"
+	mkdir -p machines/shared/netty
+	cp -r "$jars" machines/shared/zookeeper
+	mv machines/shared/zookeeper/netty-* machines/shared/netty
 	new_zookeeper='/mnt/zookeeper/*:/mnt/netty/*'
 }
 

@@ -207,7 +207,7 @@ follow() {
 # start_java_bookie: starts Apache's bookie on the port ${port[java]}.
 start_java_bookie() {
 	local classpath
-	classpath=$("$top/t/interop/run" --classpath 4.17.3)
+	classpath=$("$top/t/interop/run" --classpath latest)
 	port[java]=$(free_port)
 	mkdir java
 	cat >java.conf <<-END

@@ -2,7 +2,6 @@ package golden;
 
 import harness.Bookie;
 import harness.Cluster;
-import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,8 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.bookkeeper.proto.BookkeeperProtocol.Response;
 import org.apache.bookkeeper.proto.PerChannelBookieClient;
+import org.apache.bookkeeper.proto.Response;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
@@ -60,8 +59,7 @@ final class Recording {
      * between any two runs: timestamps, disk space and the order of frames
      * within a case.
      */
-    static Map<String, List<String>> comparable(List<String> lines)
-            throws IOException {
+    static Map<String, List<String>> comparable(List<String> lines) {
         Map<String, List<String>> cases = new LinkedHashMap<>();
         List<String> open = new ArrayList<>();
         for (String line : lines) {
@@ -77,24 +75,32 @@ final class Recording {
     }
 
     /**
-     * Re-encodes a v3 response with its fields in numerical order. Protobuf
+     * Re-encodes a v3 response with its fields in Apache's order. Protobuf
      * allows any order, and our bookie sends the entry's bytes last.
      */
-    private static String inOrder(String line) throws IOException {
+    private static String inOrder(String line) {
         if (!line.startsWith(V3, line.indexOf("< ") + 10) || !line.contains("< ")) {
             return line;
         }
         int start = line.indexOf("< ") + 10;
-        Response.Builder response = Response.newBuilder().mergeFrom(
-            HexFormat.of().parseHex(line.substring(start)));
+        byte[] frame = HexFormat.of().parseHex(line.substring(start));
+        Response response = new Response();
+        response.parseFrom(frame);
+        if (encode(response).length != frame.length) {
+            throw new AssertionError("the parser has dropped a field of " + line);
+        }
         if (response.hasReadResponse()) {
-            response.getReadResponseBuilder().clearLacUpdateTimestamp();
+            response.getReadResponse().clearLacUpdateTimestamp();
         }
         if (response.hasGetBookieInfoResponse()) {
-            response.getGetBookieInfoResponseBuilder().clearFreeDiskSpace()
+            response.getGetBookieInfoResponse().clearFreeDiskSpace()
                 .clearTotalDiskCapacity();
         }
-        return line.substring(0, start - 8)
-            + HexFormat.of().formatHex(response.build().toByteArray());
+        return line.substring(0, start - 8) + HexFormat.of().formatHex(encode(response));
+    }
+
+    /** Encodes a copy, because a parsed message may have cached its size. */
+    private static byte[] encode(Response response) {
+        return new Response().copyFrom(response).toByteArray();
     }
 }

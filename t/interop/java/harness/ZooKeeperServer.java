@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** The ZooKeeper server (Debian's package) that all tests of a run share. */
+/** The ZooKeeper server (the latest release) that all tests of a run share. */
 public final class ZooKeeperServer {
     private static int port;
 
@@ -35,12 +35,12 @@ public final class ZooKeeperServer {
             + "4lw.commands.whitelist=*\n"
             + "maxClientCnxns=0\n"
             + "maxSessionTimeout=60000\n");
-        String jars = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
         Processes.Child server = Processes.start("zookeeper", folder, null,
             "java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
             "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
             "-Dzookeeper.forceSync=no", "-Dzookeeper.nio.numWorkerThreads=0",
-            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", jars,
+            "-Dlogback.configurationFile=" + System.getProperty("settings") + "/logback.xml",
+            "-cp", System.getProperty("zookeeperJars") + "/*",
             "org.apache.zookeeper.server.quorum.QuorumPeerMain",
             file.toString());
         Wait.until(180, "ZooKeeper answers", () -> {
