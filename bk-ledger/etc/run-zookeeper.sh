@@ -144,6 +144,7 @@ put_file $data/membership "$(membership)"
 put_file $data/myid "$own_id"
 { print_configuration; print_transport; print_client_settings; print_superuser; } >$run/zoo.cfg
 print_logins >$run/logins
+configure_loggers $run
 may_vote || say "$data is empty, so this server waits until a majority of the others" \
     "can send it the data; only a cluster that is entirely new needs 'bk-server create'"
 
@@ -155,10 +156,7 @@ options=(-cp "$jars" -XX:+ExitOnOutOfMemoryError -Dzookeeper.db.autocreate=false
     # Since ZooKeeper 3.9.4, this mode forbids the mechanism of the quorum password.
     -Dzookeeper.fips-mode=false
     # In zoo.cfg, this setting would override the list in JAVA_OPTIONS.
-    "-Dzookeeper.4lw.commands.whitelist=$commands"
-    "${watch_options[@]}" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn
-    # This logger would warn about each client that disconnects.
-    -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.NIOServerCnxn=error)
+    "-Dzookeeper.4lw.commands.whitelist=$commands" "${logger_options[@]}")
 ! has_quorum_password || options+=("-Djava.security.auth.login.config=$run/logins")
 exec &> >(exec 9<&- && watch_output $$)
 exec java "${options[@]}" "$@" org.apache.zookeeper.server.quorum.QuorumPeerMain $run/zoo.cfg

@@ -10,9 +10,31 @@
 # configured otherwise, every line counts as a message.
 
 log_mark=$(od -An -N 8 -t u8 /dev/urandom | tr -d ' ')
-# shellcheck disable=SC2034 # for run-zookeeper.sh
-watch_options=(-Dorg.slf4j.simpleLogger.{showDateTime=true,dateTimeFormat="$log_mark"}
-    -Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.ZooKeeperCriticalThread=error)
+
+# NIOServerCnxn would warn about each client that disconnects. The watcher needs the errors
+# of ZooKeeperCriticalThread, even if JAVA_OPTIONS changes the default level.
+error_loggers=(org.apache.zookeeper.server.{NIOServerCnxn,ZooKeeperCriticalThread})
+
+# configure_loggers DIRECTORY: sets $logger_options, with which Java logs only warnings and
+# errors, in the watcher's format. Debian's ZooKeeper uses slf4j-simple. Apache's releases
+# use Logback, which needs a file.
+configure_loggers() {
+	local name simple=-Dorg.slf4j.simpleLogger
+	logger_options=("-Dlogback.configurationFile=$1/logback.xml"
+	    "$simple".{showDateTime=true,dateTimeFormat="$log_mark",defaultLogLevel=warn})
+	for name in "${error_loggers[@]}"; do
+		logger_options+=("$simple.log.$name=error")
+	done
+	cat >"$1/logback.xml" <<-END
+		<configuration>
+		  <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
+		    <encoder><pattern>$log_mark [%thread] %level %logger - %msg%n</pattern></encoder>
+		  </appender>
+		$(printf '  <logger name="%s" level="error"/>\n' "${error_loggers[@]}")
+		  <root level="warn"><appender-ref ref="console"/></root>
+		</configuration>
+	END
+}
 
 # Only a failed snapshot or a failed write of the transaction log causes these messages.
 fatal_message='(Severe unrecoverable error, exiting|Got IO exception during shutdown)'

@@ -25,11 +25,12 @@ run_member() {
 	# shellcheck disable=SC2317 # for watch_output
 	say() { echo "$*" >&2; }
 	unset GLIBC_TUNABLES
+	configure_loggers "$dir/$1"
 	local server=$BASHPID
 	exec &> >(watch_output $server)
 	SLOW_DISK=$dir/$1/slow LD_PRELOAD=$build/t/preload/slow_disk.so \
 	    exec java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
-	    -cp "$ZK_JARS" "${watch_options[@]}" -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+	    -cp "$ZK_JARS" "${logger_options[@]}" \
 	    "${@:2}" org.apache.zookeeper.server.quorum.QuorumPeerMain "$1/zoo.cfg"
 }
 

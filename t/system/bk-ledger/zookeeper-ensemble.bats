@@ -93,14 +93,10 @@ ends_only_the_failed_server() {
 	ends_only_the_failed_server
 }
 
-@test "with ZooKeeper 3.9, a full disk ends a server, but the loss of its leader does not" {
-	local artifact
-	for artifact in zookeeper zookeeper-jute; do
-		mvn -q dependency:copy -Dartifact=org.apache.zookeeper:$artifact:3.9.5 -DoutputDirectory=.
-	done
-	ends_only_the_failed_server -cp "$(printf %s: "$dir"/zookeeper{,-jute}-3.9.5.jar \
-	    /usr/share/java/{commons-io,metrics-core,snappy-java,slf4j-{api,simple}}.jar \
-	    /usr/share/java/netty-{buffer,common,handler,transport}.jar)"
+@test "with the latest ZooKeeper, a full disk ends a server, but the loss of its leader does not" {
+	local jars
+	jars=$("$top/t/interop/run" --zookeeper) || fail "$jars"
+	ends_only_the_failed_server -cp "$jars/*"
 }
 
 # differs_are VALUES
