@@ -331,6 +331,13 @@ print(s.recv(100).decode())"
 	holds line
 }
 
+@test "saved lines are replayed after a drop-in has added a state directory" {
+	echo line >input
+	STATE_DIRECTORY=$dir/bk-listen save input
+	STATE_DIRECTORY=$dir/added:$dir/bk-listen replay
+	holds line
+}
+
 @test "--line-time keeps the times of saved lines" {
 	printf '%s\n' 1600000900 1600000100 >input
 	save input --line-time
