@@ -21,7 +21,7 @@ load ../../lib/shell/ensemble
 	await z1
 	wait_until 60 grep -q 'ZooKeeper was ended' z1.log
 	run -1 grep -E '\b(DEBUG|INFO)\b' z1.log
-	# The watcher has recognized its mark, and removed it.
-	grep '^\[main\] WARN org\.apache\.zookeeper\.[A-Za-z.]* - ' z1.log
+	# The watcher removes only its own mark.
+	grep '^\[main\] WARN org\.apache\.zookeeper\.[A-Za-z.]* - ' z1.log || fail 'a message lacks the mark'
 	grep '^\[SyncThread:1\] ERROR .* - Severe unrecoverable error' z1.log
 }
