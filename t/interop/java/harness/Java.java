@@ -13,18 +13,13 @@ public final class Java {
 
     /**
      * JVM options for a quick start. The size limits heap and direct memory
-     * each. Verifying the bytecode of Apache's classes would only delay the start,
-     * and so would configuring Log4j's full logger instead of its simple one.
+     * each. Verifying the bytecode of Apache's classes would only delay the start.
      */
     public static List<String> small(int megabytes) {
         return List.of("-Xmx" + megabytes + "m",
             "-XX:MaxDirectMemorySize=" + megabytes + "m",
             "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-            "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
-            "-Dlog4j2.loggerContextFactory="
-                + "org.apache.logging.log4j.simple.SimpleLoggerContextFactory",
-            "-Dorg.apache.logging.log4j.simplelog.level=WARN",
-            "-Dorg.apache.logging.log4j.simplelog.showdatetime=true");
+            "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
     }
 
     /** JVM options for throughput. The size limits heap and direct memory each. */
