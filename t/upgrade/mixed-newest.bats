@@ -251,6 +251,20 @@ old_times_are_exact() {
 	old bk-read app | cmp - <(seq 100)
 }
 
+@test "the release neither restores an incomplete backup nor prunes a complete one for it" {
+	start_bookies 2
+	seq 100 | bk-add app
+	old bk-ledger backup saved
+	bk-add -m doomed other
+	tree-check "$BK_CLUSTER" corrupt -bk/names/other
+	run -1 bk-ledger backup --keep 1 saved
+	run -78 old bk-ledger backup --keep 1 saved
+	unset BK_CLUSTER
+	run -78 old bk-ledger restore --lose-entries saved
+	old bk-ledger restore --from saved/manifests/000001-* saved
+	old bk-read app | cmp - <(seq 100)
+}
+
 @test "the release's reader, hub and bookies use the ledgers that --copies has raised" {
 	head -c 12M /dev/urandom | base64 >lines
 	old start_bookie b1
