@@ -3,6 +3,7 @@
 The checker knows nothing of the rules. It reads every log as the server, in full and for
 random periods. The logs of db must be as their writers left them. Each log of web must
 begin with whatever any earlier reading has shown, and no response may reveal data of db.
+Finally, aftermath.py checks that backups and repairs still work for db.
 """
 
 import os
@@ -13,6 +14,7 @@ import sys
 import time
 from collections import Counter
 
+from aftermath import check_aftermath
 from process import Failure, attempt, output_of, step
 from seeds import run_seed
 
@@ -153,7 +155,9 @@ class Intruder:
         for entry in range(self.rng.randrange(12)):
             flags = self.rng.choice(["-", "-", "b", "r", "rb", "c", "k"])
             lac = self.rng.choice([entry - 1, entry - 1, -1, entry + 5])
-            self.send(f"load {ledger}", f"add {to} {flags} {lac} {entry} {self.time()} x")
+            length = self.rng.choice([0] * 9 + [-7])
+            self.send(f"load {ledger}",
+                      f"add {to} {flags} {lac} {entry} {self.time()} x {length}")
         self.send(f"lac {to} {self.rng.choice('--c')} {self.rng.randrange(-1, 12)}")
 
     def edit_chain(self) -> None:
@@ -225,6 +229,7 @@ def scenario(seed: int, episodes: int) -> None:
     last_limits = limits(intruder.server)
     if last_limits != first_limits or not all(first_limits.values()):
         raise Failure(f"the limits {first_limits} became {last_limits}")
+    check_aftermath(rng, intruder.send, FOREIGN)
     step(f"{intruder.allowed} operations were allowed")
 
 
