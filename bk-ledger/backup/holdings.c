@@ -1,6 +1,7 @@
 /* holdings.c - reads the entries that each bookie of a ledger lists. */
 #include "bk-ledger/backup/holdings.h"
 
+#include "bk-ledger/repair/check/held_entries.h"
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/ledger/reader/replica_scan.h"
@@ -9,10 +10,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <uthash.h>
-
-/* A bookie that returns no entry list, as some of Apache's do, is asked for each entry. It is
- * given up after this many failed reads in a row. */
-#define MISSES_MAX 65536
 
 /* One bookie of the ledger. */
 struct holder {
@@ -24,47 +21,15 @@ struct holder {
 	struct bk_runs candidates; /* The entries that it may have. */
 	bool has_list;
 	bool is_certain; /* It has never had an entry that it does not list. */
-	int misses;
+	int64_t misses;  /* The number of failed reads in a row. */
 	struct bk_scan *scan;
 };
-
-static void
-add_candidates(void *arg, int64_t first, int64_t count)
-{
-	struct holder *b = arg;
-
-	if (bk_runs_add(&b->candidates, first,
-		MIN(first + (count - 1), b->holdings->last)) != 0)
-		b->failure = BK_ENOMEM;
-}
 
 static bool
 is_unavailable(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_ETIMEOUT ||
 	    status == BK_ETOOMANY || bk_error_is_refusal(status));
-}
-
-struct listing {
-	struct holder *holder;
-	uint64_t ticket;
-	struct bk_event done;
-};
-
-/* The list of a bookie in limbo comes with an error status. */
-static void
-on_list(void *arg, const struct bk_response *resp)
-{
-	struct listing *l = arg;
-	struct holder *b = l->holder;
-
-	l->ticket = 0;
-	b->has_list = bk_status_is_absent(resp->status) ||
-	    ((resp->present & BK_RESP_BODY) != 0 &&
-		bk_availability_read(resp->body, add_candidates, b) == 0);
-	b->is_certain = b->has_list && !bk_lost_is_damage(resp->status);
-	bk_event_complete(&l->done,
-	    is_unavailable(resp->status) ? resp->status : BK_OK);
 }
 
 static bool
@@ -80,26 +45,26 @@ static void
 fetch_list(struct holder *b)
 {
 	const struct holdings *h = b->holdings;
-	const struct bk_request req = {.op = BK_OP_LIST,
-	    .version = 3,
-	    .ledger_id = h->ledger_id};
-	struct bk_env *env = h->c->env;
-	struct bk_peer *peer = env->ops->peer(env, b->id);
-	enum bk_status status = BK_EUNREACHABLE;
-	struct listing l = {.holder = b};
+	struct held_entries held = {.c = h->c,
+	    .ledger_id = h->ledger_id,
+	    .is_patient = true,
+	    .bookie = b->id};
 
-	if (peer != NULL)
-		l.ticket = env->ops->send(env, peer, &req,
-		    bk_client_sync_timeout(h->c), on_list, &l);
-	if (l.ticket != 0)
-		status = bk_event_wait(env, &l.done, BK_FOREVER);
-	bk_env_cancel(env, &l.ticket);
-	if (status == BK_OK && !b->has_list)
-		add_candidates(b, 0, h->last + 1);
-	else if (status != BK_OK && lacks_cookie(h->c->tree, b->id))
+	b->failure = held_entries_list(&held);
+	b->candidates = held.ids;
+	b->has_list = held.is_listed;
+	b->is_certain = held.is_listed && !bk_lost_is_damage(held.list_status);
+	if (b->failure != BK_OK || b->has_list)
+		return;
+	if (!is_unavailable(held.list_status))
+		b->failure = h->last >= 0 &&
+			bk_runs_add(&b->candidates, 0, h->last) != 0 ?
+		    BK_ENOMEM :
+		    BK_OK;
+	else if (lacks_cookie(h->c->tree, b->id))
 		b->has_list = true;
-	else if (status != BK_OK)
-		b->failure = status;
+	else
+		b->failure = held.list_status;
 }
 
 /* Return the bookie with its list, or NULL if out of memory. */
@@ -121,8 +86,9 @@ static int64_t
 next_candidate(void *arg, int64_t from)
 {
 	const struct holder *b = arg;
+	int64_t next = bk_runs_next(&b->candidates, from);
 
-	return (bk_runs_next(&b->candidates, from));
+	return (next <= b->holdings->last ? next : -1);
 }
 
 static void
@@ -166,7 +132,9 @@ read_replica(struct holder *b, int64_t entry_id,
 	} else if (!bk_status_is_absent(r->status) &&
 	    !bk_lost_is_damage(r->status)) {
 		b->failure = r->status;
-	} else if (!b->has_list && ++b->misses == MISSES_MAX) {
+	} else if (!b->has_list &&
+	    held_gap_is_endless(++b->misses,
+		(struct bk_run){entry_id, h->last})) {
 		bk_runs_fini(&b->candidates);
 	}
 	return (b->failure);
@@ -259,8 +227,9 @@ holdings_end(struct holdings *h, int64_t *last, bool *is_certain)
 		if (b == NULL || b->failure != BK_OK)
 			return (b == NULL ? BK_ENOMEM : b->failure);
 		if (b->has_list && (n = b->candidates.set.n) > 0)
-			*last =
-			    MAX(*last, bk_runs_at(&b->candidates, n - 1).last);
+			*last = MAX(*last,
+			    MIN(h->last,
+				bk_runs_at(&b->candidates, n - 1).last));
 		*is_certain &= b->is_certain;
 	}
 	return (BK_OK);

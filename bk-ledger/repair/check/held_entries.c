@@ -63,7 +63,9 @@ ask(struct held_entries *h, const struct bk_request *req, bk_reply_cb *cb)
 	struct query q = {.held = h, .status = BK_EUNREACHABLE, .entry_id = -1};
 
 	if (peer != NULL)
-		q.ticket = env->ops->send(env, peer, req, h->c->request_timeout,
+		q.ticket = env->ops->send(env, peer, req,
+		    h->is_patient ? bk_client_sync_timeout(h->c) :
+				    h->c->request_timeout,
 		    cb, &q);
 	/* The public functions return the error of a failed wait. */
 	if (q.ticket != 0)
@@ -78,10 +80,12 @@ held_entries_list(struct held_entries *h)
 	const struct bk_request req = {.op = BK_OP_LIST,
 	    .version = 3,
 	    .ledger_id = h->ledger_id};
+	struct query q;
 
 	bk_runs_fini(&h->ids);
-	return (ask(h, &req, on_list).lacks_memory ? BK_ENOMEM :
-						     bk_fiber_check(h->c->env));
+	q = ask(h, &req, on_list);
+	h->list_status = q.status;
+	return (q.lacks_memory ? BK_ENOMEM : bk_fiber_check(h->c->env));
 }
 
 /* The entry id -1 stands for the bookie's last entry. */
@@ -178,7 +182,7 @@ held_entries_next(struct held_entries *h, int64_t gap, struct bk_run range,
 		int64_t listed = bk_runs_next(&h->ids, range.first);
 
 		*next = listed >= 0 ? listed : INT64_MAX;
-	} else if (gap >= HELD_GAP_LONG) {
+	} else if (held_gap_is_endless(gap, range)) {
 		if (h->probed_to <= range.first)
 			h->probed_to = probe_gap(h, gap, range);
 		*next = h->probed_to;

@@ -3,4 +3,4 @@
 # test: t/system/bk-ledger/backup-incomplete.bats
 # case: a gap fails the run while one of its bookies is down, unless the cluster never had it
 # expect: run -69 bk-ledger backup saved
-s/status != BK_OK && lacks_cookie(h->c->tree, b->id))/status != BK_OK \&\& (lacks_cookie(h->c->tree, b->id) || true))/
+s/else if (lacks_cookie(h->c->tree, b->id))/else if (lacks_cookie(h->c->tree, b->id) || true)/

@@ -106,6 +106,28 @@ test_other_bookie(void)
 	end(&w, "other bookie");
 }
 
+#define LONG_GAP_LAST 20000
+
+static void
+test_long_gap(void)
+{
+	tap_case("a single entry in a long gap is kept without lists");
+	begin(&w, 1, 1, 1, 1);
+	w.a.entries = LONG_GAP_LAST + 1000;
+	sim_writer_start(&w.a);
+	while (bk_writer_lac(w.a.w) < w.a.entries - 1)
+		sim_cluster_advance(w.c, BK_SECOND);
+	sim_bookie_faults(member(0))->list_error = BK_EBADREQ;
+	for (int64_t e = GAP_FIRST; e <= LONG_GAP_LAST; e++)
+		if (e != 19001)
+			(void)sim_bookie_drop(member(0), w.a.ledger_id, e);
+	is_int(bk_writer_finish(w.a.w), BK_OK, "the ledger closes");
+	repairer = sim_process_new(w.c, 3);
+	is_int(bk_underrep_open(&repairer->tree), BK_OK, "marks can be stored");
+	expect_lost("10-19000 19002-20000");
+	end(&w, "long gap");
+}
+
 int
 main(void)
 {
@@ -114,5 +136,6 @@ main(void)
 	test_gaps("a huge gap is probed without lists", 2, BK_EBADREQ);
 	test_gaps("a huge gap is probed in a striped ledger", 3, BK_EBADREQ);
 	test_other_bookie();
+	test_long_gap();
 	return (tap_done());
 }
