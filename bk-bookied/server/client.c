@@ -51,32 +51,6 @@ client_read_finished(struct client *c)
 		bk_server_conn_pause(&c->peer, PAUSED_READS, false);
 }
 
-/* Other peers may probe a new id before its ledger exists. To them, BK_ENOLEDGER would mean
- * that the bookie has no entries under that id. */
-static bool
-may_learn_of_absence(struct client *c)
-{
-	return (bk_server_conn_peer(&c->peer)->rights.host != NULL &&
-	    bk_conn_peer_key(c->peer.conn) != NULL);
-}
-
-enum bk_status
-client_may_by_name(struct client *c, enum bk_right right, int64_t ledger_id)
-{
-	struct bk_bytes name;
-	enum bk_status status;
-
-	if (!bk_server_conn_has_named_right(&c->peer, right))
-		return (BK_EUA);
-	status =
-	    ledger_name(c->server->names, ledger_id, client_arrival(c), &name);
-	if (status == BK_ENOLEDGER && !may_learn_of_absence(c))
-		return (BK_EUA);
-	if (status == BK_OK && !bk_server_conn_has_right(&c->peer, right, name))
-		return (BK_EUA);
-	return (status);
-}
-
 static void
 drop_deferred(struct client *c)
 {

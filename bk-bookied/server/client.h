@@ -162,21 +162,6 @@ client_arrival(const struct client *c)
 	return (c->waits != NULL ? c->since : c->server->latency.arrival);
 }
 
-/* Check that the peer has permission `right` for the ledger. Return BK_OK, or
- * the error status to send. Permissions can depend on the named log that the
- * ledger belongs to. BK_ECANCELED means that the request must wait until
- * ledger_name() has looked up that name. */
-enum bk_status client_may_by_name(struct client *c, enum bk_right right,
-    int64_t ledger_id);
-static inline enum bk_status
-client_may(struct client *c, enum bk_right right, int64_t ledger_id)
-{
-	if (bk_server_conn_has_right(&c->peer, right,
-		(struct bk_bytes){NULL, 0}))
-		return (BK_OK);
-	return (client_may_by_name(c, right, ledger_id));
-}
-
 /* Stop reading requests, and close the connection once all outstanding
  * responses have been sent. `why` describes the peer's protocol error, or is
  * NULL. The client stays valid until the end of the loop iteration. */

@@ -14,6 +14,7 @@
 #include "client/core/credentials.h"
 #include "client/ledger/ledger_times.h"
 #include "meta/chain/chain.h"
+#include "meta/hub/hub_tree.h"
 #include "meta/store/node.h"
 
 #include <stdlib.h>
@@ -30,7 +31,7 @@ struct slot {
 	struct bk_fiber *lookup;
 	/* The lookup sets a watch, and `has_changed` is true once that has fired. */
 	bool is_watched, has_changed;
-	bool has_rules;
+	bool is_hub, has_rules;
 	struct append_rules rules;
 	size_t len;
 	uint8_t name[BK_NAME_MAX];
@@ -75,6 +76,7 @@ copy_name(struct slot *s, const struct bk_ledger_meta *m)
 	if (name.len > 0)
 		memcpy(s->name, name.data, name.len);
 	s->len = name.len;
+	s->is_hub = bk_ledger_meta_custom(m, BK_SHARD_KEY) != NULL;
 }
 
 static bool
@@ -199,7 +201,7 @@ predates(const struct slot *s, int64_t arrival)
 
 enum bk_status
 ledger_name(struct ledger_names *n, int64_t ledger_id, int64_t arrival,
-    struct bk_bytes *name)
+    struct ledger_owner *owner)
 {
 	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
 
@@ -209,7 +211,7 @@ ledger_name(struct ledger_names *n, int64_t ledger_id, int64_t arrival,
 		start_lookup(n, s, ledger_id, false);
 	if (s->state == PENDING)
 		return (BK_ECANCELED);
-	*name = (struct bk_bytes){s->name, s->len};
+	*owner = (struct ledger_owner){{s->name, s->len}, s->is_hub};
 	return (s->status);
 }
 
@@ -218,8 +220,8 @@ ledger_rules(struct ledger_names *n, int64_t ledger_id, int64_t arrival,
     const struct append_rules **rules)
 {
 	struct slot *s = &n->slots[(uint64_t)ledger_id % SLOTS];
-	struct bk_bytes name;
-	enum bk_status status = ledger_name(n, ledger_id, arrival, &name);
+	struct ledger_owner owner;
+	enum bk_status status = ledger_name(n, ledger_id, arrival, &owner);
 
 	if (status != BK_OK)
 		return (status);

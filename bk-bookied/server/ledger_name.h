@@ -12,6 +12,11 @@
 
 struct ledger_names;
 
+struct ledger_owner {
+	struct bk_bytes log; /* Empty if the ledger belongs to no named log. */
+	bool is_hub;
+};
+
 /* Create the cache that maps ledgers to named logs. known(arg) is called from
  * the event loop whenever a lookup completes. Return NULL if memory runs
  * out. */
@@ -21,10 +26,10 @@ struct ledger_names *ledger_names_new(const struct bk_tree *tree,
 void ledger_names_free(struct ledger_names *n);
 
 /*
- * Get the name of the log to which a ledger belongs, for a request that arrived
- * at the time `arrival`. *name is valid until the next call. The result is:
+ * Get the log or hub to which a ledger belongs, for a request that arrived
+ * at the time `arrival`. *owner is valid until the next call. The result is:
  *
- * - BK_OK; the name is empty if the ledger belongs to no named log
+ * - BK_OK
  * - BK_ECANCELED if the lookup is in progress; retry after each known()
  *   callback
  * - BK_ENOLEDGER if the ledger did not exist at some time since the arrival
@@ -32,7 +37,7 @@ void ledger_names_free(struct ledger_names *n);
  * - BK_ETOOMANY if the lookup failed and may be retried later
  */
 enum bk_status ledger_name(struct ledger_names *n, int64_t ledger_id,
-    int64_t arrival, struct bk_bytes *name);
+    int64_t arrival, struct ledger_owner *owner);
 /*
  * Get the rules for adds to a ledger by a peer that may only append. The ledger's metadata
  * is watched until it is closed. *rules is valid until the next call of either function.

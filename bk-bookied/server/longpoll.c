@@ -7,6 +7,7 @@
  */
 #include "bk-bookied/server/longpoll.h"
 #include "bk-bookied/server/client.h"
+#include "bk-bookied/server/permission.h"
 #include "bk-bookied/server/request.h"
 
 #include "base/os/clock.h"
@@ -216,9 +217,15 @@ respond_poll(struct client *c, const struct bk_request *req,
 	    .lac_time_ms = lac_time_ms,
 	    .done = on_next_entry,
 	};
-	enum bk_status may = client_may(c, BK_MAY_READ, req->ledger_id);
+	struct refusal why;
+	enum bk_status may = permission_for_ledger(c, BK_RIGHT_BIT(BK_MAY_READ),
+	    req->ledger_id, &why);
 	struct store_ledger ledger;
 
+	if (may == BK_EUA) {
+		permission_refuse(c, req, why);
+		return;
+	}
 	if (may != BK_OK) {
 		respond_status(c, req, may == BK_ECANCELED ? BK_ETOOMANY : may,
 		    0);

@@ -4,6 +4,7 @@
  */
 #include "bk-bookied/server/request.h"
 #include "bk-bookied/server/client.h"
+#include "bk-bookied/server/permission.h"
 
 #include <assert.h>
 #include <string.h>
@@ -120,22 +121,6 @@ static const struct operation {
     [BK_OP_UNSUPPORTED] = {unsupported, 0},
 };
 
-/* Return whether the peer has the rights that a permission query asks about. */
-static bool
-may_intend(struct client *c, const struct bk_request *req)
-{
-	struct bk_server_conn *peer = &c->peer;
-	bool adds = bk_server_conn_has_right(peer, BK_MAY_ADD, req->name);
-
-	if (req->intent == BK_INTENT_WRITE)
-		return (adds);
-	if (req->intent == BK_INTENT_RECOVER)
-		return (adds &&
-		    bk_server_conn_has_right(peer, BK_MAY_READ, req->name));
-	return ((adds && req->intent == BK_INTENT_MANAGE) ||
-	    bk_server_conn_has_right(peer, BK_MAY_ADMIN, req->name));
-}
-
 /* Set c->rules if the peer may only append. With another master key, it could lock the
  * servers out of the ledger at a bookie that does not have it yet. */
 static enum bk_status
@@ -158,43 +143,40 @@ find_append_rules(struct client *c, const struct bk_request *req)
  * request needs permission to add entries. */
 static enum bk_status
 check_permission(struct client *c, const struct bk_request *req,
-    const struct operation *op)
+    const struct operation *op, struct refusal *why)
 {
 	bool writes =
 	    (op->flags & FOR_WRITERS) != 0 || (req->flags & BK_REQ_FENCE) != 0;
-	enum bk_status status = BK_OK;
+	unsigned rights = writes ? BK_RIGHT_BIT(BK_MAY_ADD) : 0;
+	enum bk_status status;
 
 	/* The client chooses the name in a query, so a query must do nothing else. */
 	assert(req->intent == BK_INTENT_NONE || req->op == BK_OP_BOOKIE_INFO);
 	if (req->intent != BK_INTENT_NONE)
-		return (may_intend(c, req) ? BK_OK : BK_EUA);
-	if (writes)
-		status = client_may(c, BK_MAY_ADD, req->ledger_id);
-	if (status == BK_OK && (op->flags & FOR_READERS) != 0)
-		status = client_may(c, BK_MAY_READ, req->ledger_id);
+		return (permission_for_intent(c, req, why));
+	if ((op->flags & FOR_READERS) != 0)
+		rights |= BK_RIGHT_BIT(BK_MAY_READ);
+	status = permission_for_ledger(c, rights, req->ledger_id, why);
 	c->rules = NULL;
-	if (status == BK_OK && writes)
-		status = find_append_rules(c, req);
+	if (status == BK_OK && writes &&
+	    (status = find_append_rules(c, req)) == BK_EUA)
+		why->rights = BK_RIGHT_BIT(BK_MAY_ADMIN);
 	/* The writer has lost a ledger that was deleted. */
 	if (status == BK_ENOLEDGER && (op->flags & FOR_WRITERS) != 0)
 		return (BK_EFENCED);
 	return (status);
 }
 
-/* Refuse a request. A missing permission and a wrong ledger password both have
- * the status BK_EUA. In protocol v3, the response for a missing permission has
- * no body, so that clients can tell the two apart. */
 static enum served
-reject(struct client *c, const struct bk_request *req, enum bk_status status)
+reject(struct client *c, const struct bk_request *req, enum bk_status status,
+    struct refusal why)
 {
-	struct bk_response resp;
-
 	if (status == BK_ECANCELED)
 		return (SERVED_AWAITING_NAME);
-	bk_response_to(req, status, &resp);
-	if (status == BK_EUA && req->version == 3)
-		resp.op = BK_OP_UNSUPPORTED;
-	respond(c, &resp, 0);
+	if (status == BK_EUA)
+		permission_refuse(c, req, why);
+	else
+		respond_status(c, req, status, 0);
 	return (SERVED);
 }
 
@@ -216,6 +198,7 @@ enum served
 request_serve(struct client *c, const uint8_t *payload, size_t len)
 {
 	const struct operation *op;
+	struct refusal why = {};
 	struct bk_request req;
 	enum bk_status status = bk_request_decode(payload, len, &req);
 
@@ -223,10 +206,10 @@ request_serve(struct client *c, const uint8_t *payload, size_t len)
 		return (SERVED_BROKEN);
 	op = &operations[req.op];
 	if (status == BK_OK)
-		status = check_permission(c, &req, op);
+		status = check_permission(c, &req, op, &why);
 	if (status == BK_OK)
 		status = admit(c, &req, op);
 	if (status != BK_OK)
-		return (reject(c, &req, status));
+		return (reject(c, &req, status, why));
 	return (op->serve(c, &req));
 }

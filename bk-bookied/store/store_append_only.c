@@ -38,8 +38,18 @@ struct order {
 	const struct append_rules *rules;
 	int64_t last_entry;
 	struct ledger_order seen;
-	int64_t lac; /* The LAC in the new last entry, or INT64_MAX. */
+	size_t batch_bytes; /* The size of all payloads of a batch. */
+	int64_t lac;        /* The LAC in the new last entry, or INT64_MAX. */
 };
+
+/* A recovery takes the ledger's length from its last entry. The later entries of a run are
+ * not checked, so their lengths must not be able to overflow. */
+static bool
+has_valid_length(const struct order *o, const struct bk_batch_entry *e)
+{
+	return (e->header.length >= 0 &&
+	    (uint64_t)(INT64_MAX - e->header.length) >= o->batch_bytes);
+}
 
 static enum bk_status
 check_order(struct order *o, const struct bk_batch_entry *e)
@@ -49,6 +59,8 @@ check_order(struct order *o, const struct bk_batch_entry *e)
 
 	if (e->header.lac >= e->header.entry_id ||
 	    e->header.entry_id >= ENTRY_ID_LIMIT || e->time_ms < 0)
+		return (BK_EBADREQ);
+	if (!has_valid_length(o, e))
 		return (BK_EBADREQ);
 	if (!is_last && e->header.entry_id >= o->seen.gap)
 		floor_ms = o->seen.gap_ms;
@@ -101,6 +113,7 @@ check_entries(struct store *s, const struct store_add *add, struct order *o)
 	}
 	if (batch.header.last >= ENTRY_ID_LIMIT)
 		return (BK_EBADREQ);
+	o->batch_bytes = batch.all_payloads.len;
 	for (next = bk_batch_next(&batch); next != NULL;) {
 		bool is_new = next->header.entry_id > o->last_entry;
 
@@ -168,7 +181,7 @@ store_add_in_order(struct store *s, const struct store_add *add,
 {
 	struct ledger_extra *extra = ledgers_extra_create(s->ledgers, l);
 	struct append_rules rules = *add->rules;
-	struct order o = {&rules, l->last_entry, {0}, INT64_MAX};
+	struct order o = {&rules, l->last_entry, {0}, 0, INT64_MAX};
 	enum bk_status status;
 
 	if (extra == NULL)

@@ -209,8 +209,7 @@ check_named_log(struct bk_runtime *s, const char *name)
 		return (bk_runtime_fail(status, "%s", name));
 	code = n > 0 ? check_ledger(s, ids[n - 1]) : EX_OK;
 	free(ids);
-	return (
-	    code != EX_OK ? code : bk_require_log(s, BK_INTENT_MANAGE, name));
+	return (code != EX_OK ? code : bk_require_log_state(s, name));
 }
 
 static int

@@ -121,7 +121,7 @@ create_named_log(struct bk_runtime *s, const char *name,
 {
 	struct bk_chain chain;
 	enum bk_status status;
-	int code = bk_require_log(s, BK_INTENT_MANAGE, name);
+	int code = bk_require_log_state(s, name);
 
 	if (code != EX_OK)
 		return (code);

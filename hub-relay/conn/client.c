@@ -175,14 +175,6 @@ client_may_subscribe(struct client *c, struct bk_bytes topic)
 	    bk_server_conn_has_right(&c->server_conn, BK_MAY_SUBSCRIBE, topic));
 }
 
-bool
-client_is_admitted(struct client *c)
-{
-	const struct bk_peer_line *peer = bk_server_conn_peer(&c->server_conn);
-
-	return (peer != NULL && peer->rights.host != NULL);
-}
-
 const char *
 client_subscribe_grant(struct client *c, size_t index)
 {

@@ -138,8 +138,6 @@ void client_probe(struct client *c);
 
 /* Return true if the peers file allows the client to subscribe to the topic. */
 bool client_may_subscribe(struct client *c, struct bk_bytes topic);
-/* Return true if the client has the right `own`, as admitted machines do. */
-bool client_is_admitted(struct client *c);
 /* Return one of the topic patterns to which the client may subscribe, or NULL if
  * `index` is beyond the last. The pattern "" stands for all topics. */
 const char *client_subscribe_grant(struct client *c, size_t index);

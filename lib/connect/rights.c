@@ -92,6 +92,20 @@ report_unreadable(struct bk_runtime *s, enum bk_status status,
 	return (bk_status_exit(status));
 }
 
+/* Return the right to name if a query is refused. Through a gate, `add` manages logs only
+ * if it is unlimited and the key is not an admitted one. */
+static const char *
+right_for(const struct bk_runtime *s, enum bk_intent intent, const char *name)
+{
+	bool only_appends = s->meta->append_only ||
+	    (*name != '\0' && strcmp(s->meta->kind, "gate") == 0);
+
+	return (intent == BK_INTENT_ADMINISTER ||
+		    (intent == BK_INTENT_MANAGE && only_appends) ?
+		"admin" :
+		"add");
+}
+
 /* Log the result of ask() for `object`, and return the exit status. */
 static int
 report(struct bk_runtime *s, enum bk_status status, enum bk_intent intent,
@@ -117,8 +131,7 @@ report(struct bk_runtime *s, enum bk_status status, enum bk_intent intent,
 	    object,
 	    bk_advises_admission() ? "'bk-server admit' on the server" :
 				     "the bookies' peers file",
-	    intent == BK_INTENT_ADMINISTER ? "admin" : "add",
-	    *name != '\0' ? "=" : "", name);
+	    right_for(s, intent, name), *name != '\0' ? "=" : "", name);
 	return (EX_NOPERM);
 }
 
@@ -133,6 +146,17 @@ bk_require_log(struct bk_runtime *s, enum bk_intent intent, const char *name)
 	if (!uses_rights(s, &code))
 		return (code);
 	return (report(s, ask(s, intent, name), intent, name, object));
+}
+
+int
+bk_require_log_state(struct bk_runtime *s, const char *name)
+{
+	int code;
+
+	if (!uses_rights(s, &code))
+		return (code);
+	return (report(s, ask(s, BK_INTENT_MANAGE, name), BK_INTENT_WRITE, name,
+	    name));
 }
 
 int
@@ -170,8 +194,19 @@ bk_require_new_ledger(struct bk_runtime *s, const char *name)
 	if (!uses_rights(s, &code) ||
 	    (status = ask(s, BK_INTENT_MANAGE, name)) != BK_EACCESS)
 		return (code);
-	return (report(s, status, BK_INTENT_MANAGE, name,
+	return (report(s, status,
+	    s->meta->append_only ? BK_INTENT_ADMINISTER : BK_INTENT_WRITE,
+	    s->meta->append_only ? "" : name,
 	    *name != '\0' ? name : "cluster"));
+}
+
+bool
+bk_is_barred_from_hubs(struct bk_runtime *s)
+{
+	int code;
+
+	return (uses_rights(s, &code) &&
+	    ask(s, BK_INTENT_READ_HUBS, "") == BK_EACCESS);
 }
 
 int

@@ -16,6 +16,8 @@
  * rights and no bookie responds. */
 int bk_require_log(struct bk_runtime *s, enum bk_intent intent,
     const char *name);
+/* Like bk_require_log(), for creating or ending a log. A refusal names the right `add`. */
+int bk_require_log_state(struct bk_runtime *s, const char *name);
 /* Like bk_require_log(), for the log to which a ledger belongs. A ledger that
  * does not exist passes the check. */
 int bk_require_ledger(struct bk_runtime *s, enum bk_intent intent,
@@ -27,5 +29,7 @@ int bk_require_new_ledger(struct bk_runtime *s, const char *name);
 /* Check a change that concerns the whole cluster. It is permitted if no bookie
  * responds, because clusters are restored and destroyed in that state. */
 int bk_require_cluster(struct bk_runtime *s, enum bk_intent intent);
+/* Return whether the bookies keep this program from reading the hubs' ledgers. */
+bool bk_is_barred_from_hubs(struct bk_runtime *s);
 
 #endif

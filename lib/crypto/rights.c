@@ -32,6 +32,7 @@ static const char *const right_names[BK_NRIGHTS] = {
     [BK_MAY_READ] = "read",
     [BK_MAY_PUBLISH] = "publish",
     [BK_MAY_SUBSCRIBE] = "subscribe",
+    [BK_MAY_MANAGE] = "admin",
     [BK_MAY_ADMIN] = "admin",
     [BK_MAY_RELAY] = "relay",
     [BK_MAY_MONITOR] = "monitor",
@@ -50,6 +51,12 @@ const char *
 bk_right_name(enum bk_right right)
 {
 	return (right_names[right]);
+}
+
+bool
+bk_right_takes_name(enum bk_right right)
+{
+	return (right < BK_MAY_ADMIN);
 }
 
 const char *
@@ -167,8 +174,10 @@ parse_right(struct bk_rights *r, const char *host, char **rest,
 		else if ((pattern = parse_pattern(rest, mistake)) == NULL)
 			grant.right = BK_NRIGHTS;
 	}
+	if (grant.right == BK_MAY_MANAGE && pattern == NULL)
+		grant.right = BK_MAY_ADMIN;
 	if (grant.right == BK_NRIGHTS ||
-	    (pattern != NULL && grant.right > BK_MAY_SUBSCRIBE)) {
+	    (pattern != NULL && !bk_right_takes_name(grant.right))) {
 		errno = EINVAL;
 		return (-1);
 	}
@@ -297,7 +306,7 @@ bk_rights_allow(const struct bk_rights *r, enum bk_right right,
 	for (size_t i = 0; i < r->n; i++)
 		if (r->all[i].right == right && covers(r, &r->all[i], name))
 			return (true);
-	if (right == BK_MAY_MONITOR)
+	if (right == BK_MAY_MONITOR || right == BK_MAY_MANAGE)
 		return (bk_rights_allow(r, BK_MAY_ADMIN, name));
 	return (r->n == 0);
 }

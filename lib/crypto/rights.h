@@ -5,6 +5,7 @@
  *	add[=NAME] read[=NAME]              add or read entries at a bookie
  *	publish[=TOPIC] subscribe[=TOPIC]   send or receive messages at a hub
  *	admin                               list and configure a hub's topics
+ *	admin=NAME                          truncate, delete and configure a log
  *	monitor                             the part of admin that changes nothing
  *	relay                               send hub-to-hub requests
  *	own                                 append to and read the peer's own logs
@@ -28,6 +29,7 @@ enum bk_right {
 	BK_MAY_READ,
 	BK_MAY_PUBLISH,
 	BK_MAY_SUBSCRIBE,
+	BK_MAY_MANAGE, /* admin=NAME. The unlimited admin includes it. */
 	/* The rights below cannot be limited to certain topics or named
 	 * logs. */
 	BK_MAY_ADMIN,
@@ -65,7 +67,7 @@ int bk_rights_parse_for(struct bk_rights *r, const char *host, char *text,
     const char **mistake);
 void bk_rights_fini(struct bk_rights *r);
 /* Return whether the peer may only append to the logs for which it has `add`.
- * That applies to a peer with `own`, unless it also has `admin`. */
+ * That applies to a peer with `own`, unless it also has the unlimited `admin`. */
 bool bk_rights_append_only(const struct bk_rights *r);
 /* Return the limit that r gives. The default is 1,000 sessions, 100,000 logs
  * and 100,000 watches for a peer with `own`, and UINT32_MAX for other peers. */
@@ -76,6 +78,8 @@ uint64_t bk_rights_max_growth(const struct bk_rights *r);
 /* Return the word for a right or a limit, such as "add" or "max-logs". */
 const char *bk_right_name(enum bk_right right);
 const char *bk_key_limit_name(enum bk_key_limit limit);
+/* Return whether a right can be limited to certain topics or named logs. */
+bool bk_right_takes_name(enum bk_right right);
 /* Return whether `host` can be the name of a peer with `own`. */
 bool bk_host_name_valid(const char *host);
 /* Return whether some log would be an own log of both hosts. */

@@ -140,7 +140,7 @@ parse_line(struct lines *l, char *rest, unsigned number, const char **missing)
 	}
 	*missing =
 	    "invalid right; expected add[=NAME], read[=NAME], "
-	    "publish[=TOPIC], subscribe[=TOPIC], own, monitor, admin or relay";
+	    "publish[=TOPIC], subscribe[=TOPIC], own, monitor, admin[=NAME] or relay";
 	if (bk_rights_parse_for(&line.rights, name, rest, &line.mistake) == -1)
 		return (-1);
 	if (line.rights.n == 0 && sign < end)
@@ -457,6 +457,29 @@ matches_address(const struct bk_peer_line *line, const struct bk_host *host,
 			return (true);
 	}
 	return (matches_name(line, address));
+}
+
+/* bk-server and "bk-ledger cluster credentials" give these names to the key of bk-users. */
+bool
+bk_peer_is_confined(const struct bk_peer_line *line)
+{
+	bool is_users = line->kind == BK_PEER_KEY &&
+	    (strcmp(line->name, "client/users") == 0 ||
+		strcmp(line->name, "client/reader") == 0);
+
+	return (line->rights.host != NULL || is_users);
+}
+
+bool
+bk_peer_is_barred_from_hubs(const struct bk_peer_line *line)
+{
+	const struct bk_rights *r = &line->rights;
+	const struct bk_bytes all = {};
+
+	return (bk_peer_is_confined(line) &&
+	    !bk_rights_allow(r, BK_MAY_ADMIN, all) &&
+	    !bk_rights_allow(r, BK_MAY_RELAY, all) &&
+	    !bk_rights_allow(r, BK_MAY_SUBSCRIBE, all));
 }
 
 bool

@@ -41,6 +41,12 @@ struct bk_peer_line {
 	uint64_t since;
 };
 
+/* Return whether the peer is an admitted machine, which has `own`, or the group bk-users. */
+bool bk_peer_is_confined(const struct bk_peer_line *line);
+/* Return whether the peer may not read the entries of the hubs' ledgers even with `read`.
+ * They hold the messages of all topics. */
+bool bk_peer_is_barred_from_hubs(const struct bk_peer_line *line);
+
 /* Return whether the "plain" line `later` takes precedence over `earlier`,
  * although both match a client. A file may have a line for an IPv4 client in the
  * mapped form below an IPv4 line that covers it. */

@@ -359,13 +359,6 @@ client_is_gone(struct client *c)
 	return (client_out(c) == NULL);
 }
 
-bool
-client_is_admitted(struct client *c)
-{
-	(void)c;
-	return (false);
-}
-
 const char *
 client_subscribe_grant(struct client *c, size_t index)
 {

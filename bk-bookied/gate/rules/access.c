@@ -9,7 +9,10 @@
 #include "bk-bookied/gate/rules/rules_impl.h"
 
 #include "client/name/named_log.h"
+#include "daemon/conn/missing_rights.h"
+#include "meta/hub/hub_tree.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,25 +26,25 @@ struct known_log {
 	char name[];
 };
 
-static bool
-reads_node(const struct bk_meta_call *call)
+enum bk_status
+rules_refuse_without(struct check *k, const char *what, const char *rights)
 {
-	return (call->kind == BK_META_CALL_GET ||
-	    call->kind == BK_META_CALL_EXISTS ||
-	    call->kind == BK_META_CALL_CHILDREN);
+	(void)snprintf(k->why, RULES_WHY, "this key may not %s; that needs %s",
+	    what, rights);
+	return (BK_EACCESS);
 }
 
 enum bk_status
 rules_refuse(struct check *k, const char *what)
 {
-	bool reads = reads_node(k->call) &&
-	    !rules_may(k->peer, BK_MAY_READ, "") &&
-	    !rules_may(k->peer, BK_MAY_MONITOR, "");
+	const char *rights = "the right 'admin'";
 
-	(void)snprintf(k->why, RULES_WHY,
-	    "this key may not %s; that needs the right %s", what,
-	    reads ? "'read' or 'monitor'" : "'admin'");
-	return (BK_EACCESS);
+	if (k->nops == 0)
+		rights =
+		    "the right 'monitor', or 'read' if the command reads entries";
+	else if (!bk_server_conn_is_append_only(k->peer->conn))
+		rights = "the right 'add' for all logs";
+	return (rules_refuse_without(k, what, rights));
 }
 
 bool
@@ -52,34 +55,93 @@ rules_may(struct rules_peer *peer, enum bk_right right, const char *log)
 }
 
 bool
+rules_may_any(struct rules_peer *peer, enum bk_right right)
+{
+	return (rules_may(peer, right, "") ||
+	    bk_server_conn_has_named_right(peer->conn, right));
+}
+
+bool
+rules_may_for_chain(struct rules_peer *peer, enum bk_right right,
+    int64_t chain_id)
+{
+	const char *log = rules_known_log(peer, chain_id);
+
+	return (log != NULL && rules_may(peer, right, log));
+}
+
+bool
 rules_may_see(struct rules_peer *peer, const char *log)
 {
 	return (rules_may(peer, BK_MAY_READ, log) ||
-	    rules_may(peer, BK_MAY_ADD, log));
+	    rules_may(peer, BK_MAY_ADD, log) ||
+	    rules_may(peer, BK_MAY_MANAGE, log));
+}
+
+/* Refuse a call that lacks some of a set of rights for a log. */
+static enum bk_status
+refuse_log(struct check *k, unsigned wanted, const char *log)
+{
+	struct bk_bytes name = bk_text_bytes(log);
+	char rights[RULES_WHY / 2];
+
+	bk_right_phrase(bk_missing_rights(k->peer->conn, wanted, name), name,
+	    rights, sizeof(rights));
+	(void)snprintf(k->why, RULES_WHY, "%s: this key lacks %s", log, rights);
+	return (BK_EACCESS);
 }
 
 enum bk_status
 rules_need_log(struct check *k, enum bk_right right, const char *log)
 {
-	if (right == BK_MAY_READ ? rules_may_see(k->peer, log) :
-				   rules_may(k->peer, right, log))
-		return (BK_OK);
-	if (right == BK_MAY_READ)
+	if (right == BK_MAY_READ && !rules_may_see(k->peer, log)) {
 		(void)snprintf(k->why, RULES_WHY,
-		    "%s: this key lacks the right 'read=%s', or 'add=%s' for writing",
+		    "%s: this key lacks the right 'read=%s'; writing also needs 'add=%s'",
 		    log, log, log);
-	else
-		(void)snprintf(k->why, RULES_WHY,
-		    "%s: this key lacks the right 'add=%s'", log, log);
-	return (BK_EACCESS);
+		return (BK_EACCESS);
+	}
+	if (right == BK_MAY_READ || rules_may(k->peer, right, log) ||
+	    rules_may(k->peer, BK_MAY_ADD, log))
+		return (BK_OK);
+	if (right == BK_MAY_MANAGE)
+		return (refuse_log(k, BK_RIGHT_BIT(right), log));
+	/* The writer of a log must also read it. */
+	return (refuse_log(k, BK_RIGHT_BIT(right) | BK_RIGHT_BIT(BK_MAY_READ),
+	    log));
+}
+
+static enum bk_status
+need_manager(struct check *k, const char *log, const char *what)
+{
+	char rights[RULES_WHY / 2];
+
+	if (rules_may(k->peer, BK_MAY_MANAGE, log))
+		return (BK_OK);
+	bk_right_phrase(BK_RIGHT_BIT(BK_MAY_MANAGE), bk_text_bytes(log), rights,
+	    sizeof(rights));
+	return (rules_refuse_without(k, what, rights));
+}
+
+enum bk_status
+rules_need_manager(struct check *k, int64_t chain_id, const char *what)
+{
+	const char *log = rules_known_log(k->peer, chain_id);
+
+	assert(log != NULL);
+	return (need_manager(k, log, what));
 }
 
 static enum bk_status
 need_found_log(struct check *k, enum bk_right right, const char *log)
 {
-	if (log == NULL || !rules_may_see(k->peer, log))
-		return (rules_refuse(k, "access data outside its logs"));
-	return (rules_need_log(k, right, log));
+	static const char what[] = "access data outside its logs";
+
+	if (log != NULL && rules_may_see(k->peer, log))
+		return (rules_need_log(k, right, log));
+	if (right != BK_MAY_READ)
+		return (rules_refuse(k, what));
+	return (rules_refuse_without(k, what,
+	    "the right 'read', which can be limited to the log of that data"));
 }
 
 const char *
@@ -144,20 +206,30 @@ look_up_log(struct check *k, const char *name)
 	return (status == BK_ENONODE || status == BK_EBADMETA ? BK_OK : status);
 }
 
-/* After a restart of the gate, a listing for each machine would stall all of them. Errors
- * are left to that listing. */
+/* Copy the name of a ledger's log to the zeroed `log`, if the ledger is part of this chain. */
 static void
-learn_log_of_ledger(struct check *k, int64_t ledger_id)
+read_log_name(struct check *k, int64_t ledger_id, int64_t chain_id,
+    char log[BK_NAME_MAX + 1])
 {
-	char log[BK_NAME_MAX + 1] = "";
 	struct bk_ledger_meta m;
 	struct bk_bytes name;
 
 	if (bk_ledger_read(k->tree, ledger_id, BK_NO_WATCH, &m, NULL) ==
 		BK_OK &&
+	    bk_ledger_chain_id(&m) == chain_id &&
 	    (name = bk_ledger_log_name(&m)).len > 0)
 		memcpy(log, name.data, name.len);
 	bk_ledger_meta_fini(&m);
+}
+
+/* After a restart of the gate, a listing for each machine would stall all of them. Errors
+ * are left to that listing. */
+static void
+learn_log_of_ledger(struct check *k, int64_t ledger_id, int64_t chain_id)
+{
+	char log[BK_NAME_MAX + 1] = "";
+
+	read_log_name(k, ledger_id, chain_id, log);
 	if (*log != '\0' && rules_may_see(k->peer, log))
 		(void)look_up_log(k, log);
 }
@@ -179,14 +251,39 @@ learn_visible_logs(struct check *k)
 	return (status);
 }
 
+/* A manager whose connection was lost must be able to finish the deletion of a log. The name
+ * is gone by then, but the newest ledger that remains still has it. */
 static enum bk_status
-need_live_chain(struct check *k, int64_t chain_id, struct bk_chain_snapshot *at)
+learn_deleted_chain(struct check *k, const struct bk_chain *chain)
+{
+	char log[BK_NAME_MAX + 1] = "";
+	struct bk_chain_page page;
+	enum bk_status status = chain->count == 0 ?
+	    BK_ENONODE :
+	    bk_chain_page_read(k->tree, chain->id,
+		(chain->count - 1) / BK_CHAIN_PAGE, &page, NULL);
+
+	if (status != BK_OK)
+		return (status);
+	while (page.n > 0 && *log == '\0')
+		read_log_name(k, page.ledgers[--page.n], chain->id, log);
+	if (*log == '\0' || !rules_may(k->peer, BK_MAY_MANAGE, log))
+		return (BK_ENONODE);
+	rules_learn_log(k->peer, chain->id, log);
+	return (BK_OK);
+}
+
+static enum bk_status
+need_chain_record(struct check *k, int64_t chain_id,
+    struct bk_chain_snapshot *at)
 {
 	enum bk_status status = bk_chain_open(k->tree, chain_id, at);
 
-	return (status == BK_OK && at->chain.state == BK_CHAIN_DELETED ?
-		BK_ENONODE :
-		status);
+	if (status != BK_OK || at->chain.state != BK_CHAIN_DELETED)
+		return (status);
+	return (rules_may_any(k->peer, BK_MAY_MANAGE) ?
+		learn_deleted_chain(k, &at->chain) :
+		BK_ENONODE);
 }
 
 /* Search for the name of a chain. That is expensive, so the chain must exist. */
@@ -194,19 +291,20 @@ static enum bk_status
 learn_chain(struct check *k, int64_t chain_id)
 {
 	struct bk_chain_snapshot at;
-	enum bk_status status = need_live_chain(k, chain_id, &at);
+	enum bk_status status = need_chain_record(k, chain_id, &at);
 
 	if (status != BK_OK && status != BK_EBADMETA)
 		return (status);
-	if (status == BK_OK && bk_chain_last_ledger(&at) >= 0)
-		learn_log_of_ledger(k, bk_chain_last_ledger(&at));
+	if (status == BK_OK && at.chain.state != BK_CHAIN_DELETED &&
+	    bk_chain_last_ledger(&at) >= 0)
+		learn_log_of_ledger(k, bk_chain_last_ledger(&at), chain_id);
 	if (rules_known_log(k->peer, chain_id) != NULL)
 		return (BK_OK);
 	if ((status = learn_visible_logs(k)) != BK_OK ||
 	    rules_known_log(k->peer, chain_id) != NULL)
 		return (status);
 	/* The log may have been deleted during the search. */
-	return (need_live_chain(k, chain_id, &at));
+	return (need_chain_record(k, chain_id, &at));
 }
 
 enum bk_status
@@ -218,6 +316,17 @@ rules_need_chain(struct check *k, enum bk_right right, int64_t chain_id)
 	    (status = learn_chain(k, chain_id)) != BK_OK)
 		return (status);
 	return (need_found_log(k, right, rules_known_log(k->peer, chain_id)));
+}
+
+static enum bk_status
+refuse_hub_ledger(struct check *k, enum bk_right right)
+{
+	static const char what[] = "access a hub's ledger";
+
+	if (right != BK_MAY_READ)
+		return (rules_refuse(k, what));
+	return (rules_refuse_without(k, what,
+	    "the right 'monitor', or 'read' and 'subscribe' for its entries"));
 }
 
 enum bk_status
@@ -237,12 +346,17 @@ rules_need_ledger(struct check *k, enum bk_right right, int64_t ledger_id,
 	bk_node_fini(&node);
 	if (status != BK_OK)
 		return (status);
-	/* An index has the name of its log, but only the servers write it. */
-	name = bk_ledger_log_name(m);
-	if (name.len == 0 || (right == BK_MAY_ADD && !bk_ledger_has_chain(m)))
+	if (bk_ledger_meta_custom(m, BK_SHARD_KEY) != NULL)
+		return (refuse_hub_ledger(k, right));
+	if ((name = bk_ledger_log_name(m)).len == 0)
 		return (need_found_log(k, right, NULL));
 	memcpy(log, name.data, name.len);
-	return (need_found_log(k, right, log));
+	if (right == BK_MAY_READ || bk_ledger_has_chain(m))
+		return (need_found_log(k, right, log));
+	/* An index has the name of its log, but only the servers write it. */
+	if (right == BK_MAY_MANAGE && rules_may_see(k->peer, log))
+		return (need_manager(k, log, "delete an index"));
+	return (need_found_log(k, right, NULL));
 }
 
 /* Require the absence of the highest missing node on `path`. ZooKeeper can check that only

@@ -173,8 +173,7 @@ check_empty(void *arg, int64_t id)
 
 	if (status == BK_OK &&
 	    (m.state != BK_LEDGER_CLOSED || m.last_entry >= 0))
-		status = rules_refuse(arg,
-		    "delete a log before its entries have expired");
+		status = BK_ENOTEMPTY;
 	bk_ledger_meta_fini(&m);
 	return (status == BK_ENONODE ? BK_OK : status);
 }
@@ -196,11 +195,46 @@ check_deletion(struct check *k, const struct bk_meta_op *op, struct bk_chain *c)
 	if (status == BK_OK && bk_digits_parse(name.data) != c->id)
 		status = BK_ENONODE;
 	bk_node_fini(&name);
-	if (status == BK_OK)
+	if (status == BK_OK &&
+	    !rules_may_for_chain(k->peer, BK_MAY_MANAGE, c->id))
 		status = rules_each_listed(k, c, check_empty, k);
+	if (status == BK_ENOTEMPTY)
+		status = rules_need_manager(k, c->id,
+		    "delete a log before its entries have expired");
 	c->first = c->count;
 	c->undeleted = 0;
 	return (status);
+}
+
+/* Apply a truncation and new settings to `c`. The last ledger stays, and no ledger
+ * becomes listed or undeleted again. */
+static void
+take_management(struct bk_chain *c, const struct bk_chain *asked)
+{
+	if (asked->first >= c->first && asked->first < c->count &&
+	    asked->first - asked->undeleted >= c->first - c->undeleted) {
+		c->first = asked->first;
+		c->undeleted = asked->undeleted;
+	}
+	c->ensemble_size = asked->ensemble_size;
+	c->write_quorum = asked->write_quorum;
+	c->ack_quorum = asked->ack_quorum;
+	c->allow_degraded = asked->allow_degraded;
+	c->keep_age_ms = asked->keep_age_ms;
+	c->keep_bytes = asked->keep_bytes;
+	c->keep_count = asked->keep_count;
+	c->roll_bytes = asked->roll_bytes;
+	c->roll_age_ms = asked->roll_age_ms;
+	c->total = asked->total;
+}
+
+static void
+take_writing(struct bk_chain *c, const struct bk_chain *asked)
+{
+	c->state = asked->state;
+	c->epoch += asked->epoch > c->epoch;
+	c->is_lagged |= asked->is_lagged;
+	memcpy(c->lock_owner, asked->lock_owner, sizeof(c->lock_owner));
 }
 
 /* Apply the permitted changes to the stored record `next`, and compare the result. */
@@ -217,18 +251,39 @@ check_change(struct check *k, struct bk_meta_op *op,
 	if (asked.state == BK_CHAIN_DELETED) {
 		status = check_deletion(k, op, c);
 		c->deleted_ms = asked.deleted_ms;
+		c->state = asked.state;
 	} else if (asked.count != c->count) {
 		status = check_append(k, op, next);
 	}
 	c->roll_requested = MAX(c->roll_requested, asked.roll_requested);
-	c->state = asked.state;
-	c->epoch += asked.epoch > c->epoch;
-	c->is_lagged |= asked.is_lagged;
-	memcpy(c->lock_owner, asked.lock_owner, sizeof(c->lock_owner));
-	if (status == BK_OK && !encodes_chain(op->data, c))
-		status =
-		    rules_refuse(k, "truncate a log or change its settings");
-	return (status);
+	if (rules_may_for_chain(k->peer, BK_MAY_ADD, c->id))
+		take_writing(c, &asked);
+	if (status != BK_OK || encodes_chain(op->data, c))
+		return (status);
+	take_management(c, &asked);
+	if (encodes_chain(op->data, c))
+		return (rules_need_manager(k, c->id,
+		    "truncate a log or change its settings"));
+	take_writing(c, &asked);
+	if (encodes_chain(op->data, c) &&
+	    (status = rules_need_chain(k, BK_MAY_ADD, c->id)) != BK_OK)
+		return (status);
+	return (rules_refuse(k, "store this record of a log"));
+}
+
+/* A truncation deletes the pages whose ledgers the log no longer lists. */
+static enum bk_status
+check_page_deletion(struct check *k, const char *path, int64_t chain_id)
+{
+	int64_t page = bk_digits_value(strrchr(path, '/') + strlen("/p"));
+	struct bk_chain_snapshot at;
+	enum bk_status status = rules_fetch_chain(k, chain_id, &at);
+
+	if (status != BK_OK || at.chain.state == BK_CHAIN_DELETED)
+		return (status);
+	if ((uint64_t)page >= at.chain.first / BK_CHAIN_PAGE)
+		return (rules_refuse(k, "delete a part of a log"));
+	return (rules_need_manager(k, chain_id, "truncate a log"));
 }
 
 static enum bk_status
@@ -242,6 +297,16 @@ check_remains(struct check *k, int64_t chain_id)
 	return (status);
 }
 
+/* A writer takes the lock together with its first change of the record. */
+static enum bk_right
+right_for_record(const struct check *k)
+{
+	for (size_t i = 0; i < k->nops; i++)
+		if (k->ops[i].kind == BK_OP_CREATE)
+			return (BK_MAY_ADD);
+	return (BK_MAY_MANAGE);
+}
+
 enum bk_status
 rules_write_chain(struct check *k, struct bk_meta_op *op, int64_t chain_id)
 {
@@ -250,7 +315,8 @@ rules_write_chain(struct check *k, struct bk_meta_op *op, int64_t chain_id)
 
 	if (op->kind == BK_OP_CREATE)
 		return (check_creation(k, op, chain_id));
-	if ((status = rules_need_chain(k, BK_MAY_ADD, chain_id)) != BK_OK)
+	if ((status = rules_need_chain(k, right_for_record(k), chain_id)) !=
+	    BK_OK)
 		return (status);
 	if (op->kind == BK_OP_DELETE)
 		return (check_remains(k, chain_id));
@@ -263,15 +329,19 @@ rules_write_chain(struct check *k, struct bk_meta_op *op, int64_t chain_id)
 enum bk_status
 rules_write_chain_part(struct check *k, struct bk_meta_op *op, struct target t)
 {
-	enum bk_status status = rules_need_chain(k, BK_MAY_ADD, t.id);
 	bool is_ephemeral = t.kind == TARGET_LOCK || t.kind == TARGET_WAITER;
+	enum bk_status status = rules_need_chain(k,
+	    is_ephemeral ? BK_MAY_ADD : BK_MAY_MANAGE, t.id);
 
 	if (status != BK_OK)
 		return (status);
 	if (op->kind == BK_OP_DELETE && t.kind == TARGET_PAGE)
-		return (check_remains(k, t.id));
+		return (check_page_deletion(k, op->path, t.id));
 	if (op->kind == BK_OP_DELETE)
-		return (is_ephemeral ? BK_OK : DECLINED);
+		return (is_ephemeral ||
+			    rules_may_for_chain(k->peer, BK_MAY_MANAGE, t.id) ?
+			BK_OK :
+			DECLINED);
 	if (is_ephemeral && op->kind == BK_OP_CREATE &&
 	    op->node == BK_NODE_EPHEMERAL)
 		return (BK_OK);

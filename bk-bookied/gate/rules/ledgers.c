@@ -318,9 +318,12 @@ static enum bk_status
 check_deletion(struct check *k, struct ledger_write *w)
 {
 	struct bk_chain_snapshot at;
-	enum bk_status status =
-	    rules_fetch_chain(k, bk_ledger_chain_id(&w->stored), &at);
+	enum bk_status status;
 
+	/* Only a manager gets here with a ledger outside the chain, such as an index. */
+	if (!bk_ledger_has_chain(&w->stored))
+		return (BK_OK);
+	status = rules_fetch_chain(k, bk_ledger_chain_id(&w->stored), &at);
 	if (status == BK_OK)
 		status = rules_each_listed(k, &at.chain, find_listed, &w->id);
 	/* Another operation of a multi could list the ledger. */
@@ -332,13 +335,15 @@ check_deletion(struct check *k, struct ledger_write *w)
 static enum bk_status
 check_write(struct check *k, struct bk_meta_op *op, struct ledger_write *w)
 {
+	enum bk_right right =
+	    op->kind == BK_OP_DELETE ? BK_MAY_MANAGE : BK_MAY_ADD;
 	bool creates = op->kind == BK_OP_CREATE;
 	struct bk_node_stat stat = {0};
 	enum bk_status status;
 
 	if (!creates &&
-	    ((status = rules_need_ledger(k, BK_MAY_ADD, w->id, &w->stored,
-		  &stat)) != BK_OK ||
+	    ((status = rules_need_ledger(k, right, w->id, &w->stored, &stat)) !=
+		    BK_OK ||
 		(status = rules_pin(op, stat.version)) != BK_OK))
 		return (status);
 	if (op->kind == BK_OP_DELETE)

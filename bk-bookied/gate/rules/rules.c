@@ -77,6 +77,8 @@ refuse_path(struct check *k, const char *verb, const char *path)
 
 	(void)snprintf(what, sizeof(what), "%s the metadata node %s", verb,
 	    path);
+	if (is_list_of_keys(k, path))
+		return (rules_refuse_without(k, what, "the right 'admin'"));
 	return (rules_refuse(k, what));
 }
 
@@ -103,6 +105,7 @@ check_read(struct check *k, enum bk_meta_call_kind kind, const char *path)
 	case TARGET_NAMES: /* rules_filter() removes the names of other logs. */
 		return (BK_OK);
 	case TARGET_DIRECTORY:
+	case TARGET_CHAINS:
 		if (kind == BK_META_CALL_EXISTS)
 			return (BK_OK);
 		return (rules_refuse(k, "list the data of all logs"));
@@ -133,6 +136,16 @@ check_directory(struct check *k, const struct bk_meta_op *op)
 	return (op->kind == BK_OP_CREATE ? BK_EEXIST : DECLINED);
 }
 
+/* A truncation by age reads the store's clock by a write; see age_clock.c. Only the servers
+ * may store the clock's history, by which all logs expire. */
+static enum bk_status
+check_clock(struct check *k, const struct bk_meta_op *op, enum target_kind kind)
+{
+	if (op->kind != BK_OP_SET || !rules_may_any(k->peer, BK_MAY_MANAGE))
+		return (check_directory(k, op));
+	return (kind == TARGET_CHAINS && op->data.len == 0 ? BK_OK : DECLINED);
+}
+
 /* A mark only asks the servers to check the copies of a ledger. */
 static enum bk_status
 check_mark(struct check *k, const struct bk_meta_op *op, int64_t ledger_id)
@@ -144,21 +157,33 @@ check_mark(struct check *k, const struct bk_meta_op *op, int64_t ledger_id)
 	return (need_ledger(k, BK_MAY_ADD, ledger_id));
 }
 
+/* The rules for these nodes do not begin with the peer's rights for a log. */
+static bool
+is_for_writers(enum target_kind kind)
+{
+	return (kind == TARGET_ID_RANGE || kind == TARGET_ID_PREFIX ||
+	    kind == TARGET_ID || kind == TARGET_SHIPPER ||
+	    kind == TARGET_RUNNING);
+}
+
 static enum bk_status
 check_write(struct check *k, struct bk_meta_op *op)
 {
 	struct target t = rules_target(k->tree, op->path);
-	bool is_writer = rules_may(k->peer, BK_MAY_ADD, "") ||
-	    bk_server_conn_has_named_right(k->peer->conn, BK_MAY_ADD);
 
 	if (op->kind == BK_OP_CHECK)
 		return (check_read(k, BK_META_CALL_EXISTS, op->path));
 	if (manages_all_logs(k->peer) && !is_list_of_keys(k, op->path))
 		return (BK_OK);
-	switch (is_writer ? t.kind : TARGET_UNLISTED) {
+	if (is_for_writers(t.kind) && !rules_may_any(k->peer, BK_MAY_ADD))
+		return (rules_refuse_without(k, "write logs",
+		    "the rights 'add' and 'read', which can be limited to a log"));
+	switch (t.kind) {
 	case TARGET_DIRECTORY:
-	case TARGET_NAMES:
 		return (check_directory(k, op));
+	case TARGET_CHAINS:
+	case TARGET_NAMES:
+		return (check_clock(k, op, t.kind));
 	case TARGET_ID_RANGE:
 	case TARGET_ID_PREFIX:
 	case TARGET_ID:
@@ -168,6 +193,7 @@ check_write(struct check *k, struct bk_meta_op *op)
 	case TARGET_PAGE:
 	case TARGET_LOCK:
 	case TARGET_INDEXES:
+	case TARGET_INDEX:
 	case TARGET_WAITER:
 		return (rules_write_chain_part(k, op, t));
 	case TARGET_LEDGER:
@@ -210,7 +236,8 @@ create_parent(struct check *k, const char *path)
 
 	memcpy(parent, path, (size_t)(strrchr(path, '/') - path));
 	kind = rules_target(k->tree, parent).kind;
-	if (kind != TARGET_DIRECTORY && kind != TARGET_NAMES)
+	if (kind != TARGET_DIRECTORY && kind != TARGET_CHAINS &&
+	    kind != TARGET_NAMES)
 		return (BK_OK);
 	status = bk_node_exists(k->tree->meta, parent, BK_NO_WATCH, NULL);
 	if (status == BK_ENONODE)
@@ -284,9 +311,13 @@ rules_check(struct rules_peer *peer, struct bk_meta_call *call,
 		k.nops = call->nops;
 		return (check_writes(&k));
 	default:
-		if (call->kind == BK_META_CALL_VERIFY && sees_all_logs(peer))
-			return (BK_OK);
-		return (rules_refuse(&k, "administer the metadata store"));
+		if (call->kind != BK_META_CALL_VERIFY)
+			return (rules_refuse_without(&k,
+			    "administer the metadata store",
+			    "the right 'admin'"));
+		return (sees_all_logs(peer) ?
+			BK_OK :
+			rules_refuse(&k, "verify the metadata store"));
 	}
 }
 

@@ -12,7 +12,7 @@
 #include "daemon/conn/server_conn.h"
 #include "meta/store/meta_call.h"
 
-#define RULES_WHY 400
+#define RULES_WHY 1000
 
 struct rules_peer; /* The state of one connection. */
 struct growth;

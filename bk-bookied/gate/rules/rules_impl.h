@@ -28,13 +28,15 @@ enum target_kind {
 	TARGET_ID_RANGE, /* The generator of the ids whose high bits are `id`. */
 	TARGET_ID_PREFIX, /* The path that generates an id in the range `id`. */
 	TARGET_ID,        /* The node of a generated id. */
+	TARGET_CHAINS,
 	TARGET_NAMES,
 	TARGET_NAME,
-	/* For these five kinds, `id` is that of the chain. */
+	/* For these six kinds, `id` is that of the chain. */
 	TARGET_CHAIN,
 	TARGET_PAGE,
 	TARGET_LOCK,
 	TARGET_INDEXES,
+	TARGET_INDEX,
 	TARGET_WAITER,
 	/* For these two kinds, `id` is that of the ledger. */
 	TARGET_LEDGER,
@@ -73,12 +75,25 @@ struct target rules_target(const struct bk_tree *tree, const char *path);
 
 /* access.c: the rights of a peer, and the cached names of its chains. */
 
-/* Explain a refusal, and return BK_EACCESS. */
+/* Each of these explains a refusal, and returns BK_EACCESS. The first names the right that
+ * lifts all rules for the call. */
 enum bk_status rules_refuse(struct check *k, const char *what);
+enum bk_status rules_refuse_without(struct check *k, const char *what,
+    const char *rights);
 bool rules_may(struct rules_peer *peer, enum bk_right right, const char *log);
-/* Writers read the metadata of their logs, so `add` implies that part of `read`. */
+/* Return whether the peer has `right` for at least one log. */
+bool rules_may_any(struct rules_peer *peer, enum bk_right right);
+/* Writers and managers read the metadata of their logs, so `add` and `admin=NAME` imply
+ * that part of `read`. */
 bool rules_may_see(struct rules_peer *peer, const char *log);
-/* Each function below returns BK_OK if the peer has `right` for a log. */
+/* Return whether the peer has `right` for the log of a known chain. */
+bool rules_may_for_chain(struct rules_peer *peer, enum bk_right right,
+    int64_t chain_id);
+/* Return BK_OK if the peer may `what`, because it manages the log of a known chain. */
+enum bk_status rules_need_manager(struct check *k, int64_t chain_id,
+    const char *what);
+/* Each function below returns BK_OK if the peer has `right` for a log. BK_MAY_MANAGE stands
+ * for the changes that `add` permits too. */
 enum bk_status rules_need_log(struct check *k, enum bk_right right,
     const char *log);
 /* This returns BK_ENONODE if the log of the chain is deleted and was never seen. */

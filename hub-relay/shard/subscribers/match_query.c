@@ -10,6 +10,7 @@
  * uses the same name and pattern, the shard stores additional copies. A client
  * can remove only the copies that its permissions cover.
  */
+#include "daemon/conn/missing_rights.h"
 #include "hub-relay/delivery/filter.h"
 #include "hub-relay/shard/shard_impl.h"
 
@@ -22,12 +23,11 @@ refuse(const struct match_query *q, enum bk_hub_code code, const char *text)
 }
 
 static void
-forbid(const struct match_query *q)
+forbid(const struct match_query *q, struct bk_bytes glob)
 {
-	const char *text = client_is_admitted(q->c) ?
-	    "not permitted; this machine needs the right subscribe=PATTERN for this pattern" :
-	    "not permitted";
+	char text[BK_HUB_DENIAL_SIZE];
 
+	bk_hub_denial(BK_RIGHT_BIT(BK_MAY_SUBSCRIBE), glob, text);
 	respond_when_stored(q->s, q->c,
 	    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
 		.txn_id = q->txn_id,
@@ -110,7 +110,7 @@ serve_remove(const struct match_query *q)
 		if (is_named(q, p) && may_remove(q, p))
 			match_remove(q->s, p);
 	if (find_stored(q) != NULL) {
-		forbid(q);
+		forbid(q, q->glob);
 		return;
 	}
 	watch_removed(q);
@@ -160,7 +160,7 @@ serve_pause(const struct match_query *q)
 		return;
 	LIST_FOREACH(p, &s->matching.stored, next)
 		if (contains(q, p) && !may_remove(q, p)) {
-			forbid(q);
+			forbid(q, bk_text_bytes(p->glob));
 			return;
 		}
 	LIST_FOREACH(p, &s->matching.stored, next) {
@@ -277,7 +277,7 @@ match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	if (q.subscriber == 0 || !limit_to_rights(&q))
 		refuse(&q, BK_HUB_DOWN, "the hub is out of memory");
 	else if (LIST_EMPTY(&q.allowed))
-		forbid(&q);
+		forbid(&q, q.glob);
 	else if (q.m.prefs.has_filter && !filter_known(q.m.prefs.filter))
 		refuse(&q, BK_HUB_BAD_FILTER,
 		    "unknown filter: the only supported filter is \"" BK_HUB_FILTER

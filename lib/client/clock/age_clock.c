@@ -78,6 +78,16 @@ end_reading(struct bk_clock_reading *r, int64_t store_ms)
 		r->local_ms = local_ms;
 }
 
+static enum bk_status
+touch_chains(const struct bk_tree *tree, struct bk_node_stat *stat)
+{
+	char path[BK_PATH_MAX + 1];
+
+	bk_tree_path(tree, path, "-bk/chains");
+	return (bk_node_set(tree->meta, path, bk_text_bytes(""), BK_ANY_VERSION,
+	    stat));
+}
+
 /* Read the store's clock into `r`, and add the reading to `h` and to the node. */
 static enum bk_status
 take_reading(const struct request *q, const char *path,
@@ -88,11 +98,18 @@ take_reading(const struct request *q, const char *path,
 	struct bk_node_stat stat = {0};
 	enum bk_status status = bk_node_set(q->tree->meta, path, node->data,
 	    node->stat.version, &stat);
+	/* A gate declines that write for a key that manages only some logs. Such a key
+	 * reads the clock at a node without content, and stores no history. */
+	bool is_declined = status == BK_ENOTEMPTY;
 
+	if (is_declined)
+		status = touch_chains(q->tree, &stat);
 	if (status != BK_OK)
 		return (status);
 	end_reading(r, stat.modified_ms);
 	bk_clock_history_add(h, r);
+	if (is_declined)
+		return (BK_OK);
 	if (q->amend != NULL) {
 		/* A span needs the present moment, which a gap leaves open. */
 		bk_clock_history_close_gap(h);

@@ -10,6 +10,7 @@
 #include "loop/conn/key_advice.h"
 
 #include <bsd/string.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -180,26 +181,41 @@ is_auth_failure(const struct bk_rpc_call *call, const struct bk_response *resp)
 	    (resp->version == 3 && resp->ledger_id != call->ledger_id));
 }
 
+/* Save the reason for a denial. `missing` is the bookie's phrase for the rights, or empty. */
+static void
+explain_denial(struct bk_link *link, bool is_known, struct bk_bytes missing)
+{
+	const char *text = "the bookie serves only authenticated peers; set "
+			   "--tls-ca or --key-file, or extend the rights of "
+			   "this host's 'plain' line";
+
+	if (is_known && bk_advises_admission())
+		text =
+		    "this program's key lacks the right to make this "
+		    "request; 'bk-server admit' on the server sets the rights";
+	else if (is_known)
+		text = "the bookie's peers file does not grant this "
+		       "program's key the right to make this request";
+	(void)snprintf(link->peer->refusal, sizeof(link->peer->refusal),
+	    "request denied: %s%s%.*s", text,
+	    missing.len > 0 ? "; the request needs " : "", (int)missing.len,
+	    missing.len > 0 ? (const char *)missing.data : "");
+}
+
 /* Return the status for a request that the bookie denied. On an authenticated
  * connection it is BK_EACCESS, because this program's key lacks the permission.
  * Otherwise it is BK_ESASL, because the bookie requires authentication. Only
  * the first denial is logged. */
 static enum bk_status
-denial_status(struct bk_link *link)
+denial_status(struct bk_link *link, const struct bk_rpc_call *call,
+    struct bk_bytes missing)
 {
 	bool is_known = bk_conn_peer_key(link->dialer.conn) != NULL ||
 	    bk_conn_peer_name(link->dialer.conn) != NULL;
-	const char *lacks_right = bk_advises_admission() ?
-	    "request denied: this program's key lacks the right to make this "
-	    "request; 'bk-server admit' on the server sets the rights" :
-	    "request denied: the bookie's peers file does not grant this "
-	    "program's key the right to make this request";
 
-	set_refusal(link,
-	    is_known ? lacks_right :
-		       "request denied: the bookie serves only "
-		       "authenticated peers; set --tls-ca or --key-file, or "
-		       "extend the rights of this host's 'plain' line");
+	if (call->expects_denial)
+		return (is_known ? BK_EACCESS : BK_ESASL);
+	explain_denial(link, is_known, missing);
 	if (!link->denial_logged)
 		bk_log(bk_refusal_severity(BK_LOG_WARNING), "bookie %s: %s",
 		    link->peer->id, link->peer->refusal);
@@ -240,7 +256,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	if (!call->is_canceled && is_auth_failure(call, &resp)) {
 		if (bk_conn_end_if_outdated(link->dialer.conn))
 			return (true);
-		resp.status = denial_status(link);
+		resp.status = denial_status(link, call, resp.body);
 		/*
 		 * A bookie that refuses this client denies the first request
 		 * and then closes the connection. Save the status, so that the

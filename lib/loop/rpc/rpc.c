@@ -224,6 +224,7 @@ env_send(struct bk_env *env, struct bk_peer *peer,
 	call->op = req.op;
 	call->is_v2 = req.version != 3;
 	call->has_key = req.master_key.len > 0;
+	call->expects_denial = req.intent == BK_INTENT_READ_HUBS;
 	call->ledger_id = req.ledger_id;
 	call->entry_id = req.entry_id;
 	call->link = &peer->links[call->is_v2 ? BK_LINK_V2 : BK_LINK_V3];

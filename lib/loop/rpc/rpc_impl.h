@@ -99,7 +99,7 @@ struct bk_peer {
 	bool has_answered_add;
 	/* The cause and remedy of the latest authentication or permission error
 	 * from this bookie; see bk_rpc_refusal(). */
-	char refusal[512];
+	char refusal[768];
 	UT_hash_handle hh;
 	char id[];
 };

@@ -99,8 +99,10 @@ enum bk_intent {
 	BK_INTENT_NONE,
 	BK_INTENT_WRITE,      /* add */
 	BK_INTENT_RECOVER,    /* add and read */
-	BK_INTENT_MANAGE,     /* add or admin */
+	BK_INTENT_MANAGE,     /* add or admin=NAME */
 	BK_INTENT_ADMINISTER, /* admin */
+	/* Whatever the hubs' ledgers need besides read. It has a field of its own. */
+	BK_INTENT_READ_HUBS,
 };
 
 struct bk_request {
@@ -185,7 +187,8 @@ struct bk_response {
 	 * requested entry, and for READ_LAC the last entry. For LIST it is the
 	 * encoded list of stored entry ids. For BATCH_READ it is the entries,
 	 * each preceded by its size as an i32. For BOOKIE_INFO it is the
-	 * request's padding, or the text that BK_INFO_STATE requests. */
+	 * request's padding, or the text that BK_INFO_STATE requests. In a
+	 * refusal without the operation's message, it names the missing rights. */
 	struct bk_bytes body;
 	int64_t max_lac;
 	int64_t lac_time_ms; /* Unix time of the last LAC update */

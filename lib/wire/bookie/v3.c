@@ -163,6 +163,8 @@ bk_v3_envelope_decode(const uint8_t *p, size_t len, struct bk_v3_envelope *e)
 		    f.number >= BK_V3_F_FIRST_MESSAGE &&
 		    f.number <= BK_V3_F_LAST_MESSAGE) {
 			e->message[f.number - BK_V3_F_FIRST_MESSAGE] = f.bytes;
+		} else if (bk_pb_is(&f, BK_V3_F_MISSING_RIGHTS, BK_PB_BYTES)) {
+			e->missing_rights = f.bytes;
 		}
 	}
 	if (!bk_cursor_done(&c) || e->header.data == NULL)

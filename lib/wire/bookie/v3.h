@@ -41,6 +41,8 @@ enum {
 /* The field numbers of this project's extensions start here. Other
  * implementations skip fields that they do not know. */
 #define BK_V3_EXTENSION 1000
+/* The sub-message of a refusal that names the missing rights. */
+#define BK_V3_F_MISSING_RIGHTS 3000
 
 /*
  * Convert between our operations and statuses and their v3 numbers.
@@ -72,6 +74,7 @@ struct bk_v3_envelope {
 	struct bk_bytes header;
 	struct bk_bytes
 	    message[BK_V3_F_LAST_MESSAGE - BK_V3_F_FIRST_MESSAGE + 1];
+	struct bk_bytes missing_rights;
 	bool has_status;
 	uint64_t status;
 };

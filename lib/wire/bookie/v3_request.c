@@ -10,7 +10,7 @@
 
 /* The fields of a permission query and of the padding in BOOKIE_INFO.
  * ADD_BATCH uses lower numbers, and 2000, in the same message. */
-enum { F_INTENT = 3000, F_NAME, F_PADDING };
+enum { F_INTENT = 3000, F_NAME, F_PADDING, F_READ_HUBS };
 
 static enum bk_status
 finish(const struct bk_cursor *c, unsigned seen, unsigned required)
@@ -179,6 +179,8 @@ decode_info_extensions(struct bk_bytes bytes, struct bk_request *req)
 			req->intent = f.varint < BK_INTENT_ADMINISTER ?
 			    (enum bk_intent)f.varint :
 			    BK_INTENT_ADMINISTER;
+		else if (bk_pb_is(&f, F_READ_HUBS, BK_PB_VARINT))
+			req->intent = BK_INTENT_READ_HUBS;
 		else if (bk_pb_is(&f, F_NAME, BK_PB_BYTES))
 			req->name = f.bytes;
 		else if (bk_pb_is(&f, F_PADDING, BK_PB_BYTES))
@@ -346,7 +348,9 @@ encode_message(const struct bk_request *req, struct bk_v3_parts *m)
 		break;
 	case BK_OP_BOOKIE_INFO:
 		bk_v3_put_int(m, 1, req->requested_info);
-		if (req->intent != BK_INTENT_NONE)
+		if (req->intent == BK_INTENT_READ_HUBS)
+			bk_v3_put_int(m, F_READ_HUBS, 1);
+		else if (req->intent != BK_INTENT_NONE)
 			bk_v3_put_int(m, F_INTENT, req->intent);
 		if (req->intent != BK_INTENT_NONE && req->name.len > 0)
 			bk_v3_put_body(m, F_NAME, req->name);

@@ -119,6 +119,18 @@ decode_message(struct bk_bytes bytes, struct bk_response *resp,
 	return (BK_OK);
 }
 
+static void
+decode_missing_rights(struct bk_bytes bytes, struct bk_response *resp)
+{
+	struct bk_cursor c;
+	struct bk_pb_field f;
+
+	bk_cursor_init(&c, bytes.data, bytes.len);
+	while (bk_pb_next(&c, &f))
+		if (bk_pb_is(&f, 1, BK_PB_BYTES))
+			resp->body = f.bytes;
+}
+
 enum bk_status
 bk_v3_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 {
@@ -136,6 +148,8 @@ bk_v3_response_decode(const uint8_t *p, size_t len, struct bk_response *resp)
 	resp->raw_op = h.operation;
 	resp->raw_header = e.header;
 	resp->txn_id = h.txn_id;
+	if (resp->status == BK_EUA && e.missing_rights.len > 0)
+		decode_missing_rights(e.missing_rights, resp);
 	if (!bk_v3_envelope_message(&e, resp->op, &message))
 		return (BK_OK);
 	/* A missing sub-message is normal in an error response. In a successful
@@ -249,7 +263,11 @@ bk_v3_response_encode(const struct bk_response *resp, bool body_last,
 	m.npre = m.npost = 0;
 	m.body_field = 0;
 	m.failed = false;
-	if (!bare)
+	if (!bare) {
 		encode_message(resp, &m);
+	} else if (resp->status == BK_EUA && resp->body.len > 0) {
+		f.field = BK_V3_F_MISSING_RIGHTS;
+		bk_v3_put_body(&m, 1, resp->body);
+	}
 	return (bk_v3_frame_put(&f, &m, body_last, out));
 }

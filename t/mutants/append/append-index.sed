@@ -3,4 +3,4 @@
 # test: t/system/bk-gate/rules.bats
 # case: an index belongs to the servers
 # expect: expected EACCESS for 'set
-/^rules_need_ledger(/,/^}/s/!bk_ledger_has_chain(m)/false/
+/^rules_need_ledger(/,/^}/s/bk_ledger_has_chain(m)/true/

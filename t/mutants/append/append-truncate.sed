@@ -3,4 +3,4 @@
 # test: t/system/bk-gate/rules.bats
 # case: a machine can neither truncate its log nor change its retention
 # expect: expected EACCESS for 'set -bk/chains
-/^check_change(/,/^}/s/!encodes_chain(op->data, c)/false/
+/^check_change(/,/^}/s/return (rules_need_manager(/return (0 \&\& rules_need_manager(/

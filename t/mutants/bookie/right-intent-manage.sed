@@ -1,6 +1,6 @@
-# bk-bookied/server/request.c
+# bk-bookied/server/permission.c
 # A query for administration succeeds only with the right to administer.
 # test: t/unit/bookie/server/bookie_rights.c
 # case: the bookie checks the peer's rights for a query for administration
 # expect: it is refused with 'add'
-/^may_intend(/,/^}/s/adds && req->intent == BK_INTENT_MANAGE/adds/
+s/bk_missing_rights(peer, ADMIN, all_logs)/why->rights \& ADD/

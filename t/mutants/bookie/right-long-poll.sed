@@ -3,4 +3,4 @@
 # test: t/unit/bookie/server/bookie_rights.c
 # case: a long poll returns no entry after the right is revoked
 # expect: the poll is refused
-s/may = client_may(c, BK_MAY_READ, req->ledger_id)/may = BK_OK/
+/^respond_poll(/,/^}/s/BK_RIGHT_BIT(BK_MAY_READ)/0/

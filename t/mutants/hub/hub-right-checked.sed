@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_rights.c
 # case: each type of request needs the same rights as in the release
 # expect: PUBLISH has the recorded results and frame
-s/else if (!has_rights(c, h->rights, r.topic))/else if (false)/
+s/else if (missing_rights(c, &r) != 0)/else if (false)/

@@ -3,4 +3,4 @@
 # test: t/system/bk-ledger/guards.bats
 # case: a peer that may only read can neither delete nor fence
 # expect: create other: not refused
-s/bk_require_log(s, BK_INTENT_MANAGE, name)/EX_OK/
+s/bk_require_log_state(s, name)/EX_OK/

@@ -123,15 +123,16 @@ start_recorder() {
 	END
 	start_hub h1 "${as_server[@]}"
 	local hub="hub tcp://127.0.0.1:${port[h1]}"
+	local needs='not permitted; this machine needs the right'
 	hub-sub "${as_client[@]}" -s x -c 0 news.x
 	hub-pub news.x -m one
 	run --separate-stderr -77 hub-pub weather -m two
-	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: not permitted
+	[ "$(said | sed -n 1,2p)" = "hub-pub: $hub: $needs publish=weather
 hub-pub: weather: permission denied" ]
 	run --separate-stderr -77 hub-sub -s y -c 0 news.x
-	[ "$(said | sed -n 1p)" = "hub-sub: $hub: not permitted" ]
+	[ "$(said | sed -n 1p)" = "hub-sub: $hub: $needs subscribe=news.x" ]
 	run --separate-stderr -77 hub-relay --list topics
-	[ "$(said | sed -n 1p)" = "hub-relay: warning: $hub: not permitted" ]
+	[ "$(said | sed -n 1p)" = "hub-relay: warning: $hub: $needs monitor" ]
 	# A forbidden dead-letter topic is reported once, not at every attempt.
 	hub-sub "${as_client[@]}" -s x -c 0 news.z
 	seq 3 | hub-pub news.z
@@ -163,7 +164,7 @@ hub-pub: weather: permission denied" ]
 	local as_reader=(--key-file stranger.key --peers-file client.peers)
 	[ "$(bk-read "${as_reader[@]}" words)" = hello ]
 	run --separate-stderr -77 bk-add "${as_reader[@]}" more <<<hello
-	[ "${stderr_lines[0]}" = "bk-add: bookie 127.0.0.1:${port[b1]}: $denied" ]
+	[ "${stderr_lines[0]}" = "bk-add: bookie 127.0.0.1:${port[b1]}: $denied; the request needs the right 'add=more'" ]
 	[[ $stderr = *'bk-add: more: permission denied'* ]]
 }
 

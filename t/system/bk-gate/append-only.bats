@@ -137,3 +137,15 @@ load rules
 	answers ENOLEDGER "load $closed" "read $b1 $db_ledger - 0"
 	answers EFENCED "load $closed" "add $b1 $db_ledger r -1 0 $now x"
 }
+
+@test "an entry cannot state a negative length, but may state a smaller one" {
+	two_machines
+	open_ledger
+	local flags
+	for flags in - b r rb; do
+		answers EBADREQ "load $open" "add $b1 $open $flags 2 3 $((now + 2000)) d -7"
+	done
+	answers EBADREQ "load $open" "add $b1 $open b 2 3 $((now + 2000)) d 9223372036854775807"
+	answers OK "load $open" "add $b1 $open - 2 3 $((now + 2000)) d 100" \
+	    "add $b1 $open b 3 4 $((now + 2000)) e 1"
+}

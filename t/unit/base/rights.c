@@ -55,6 +55,19 @@ test_own(void)
 	    "own admin");
 	ok(parse("add=x") == 0 && !bk_rights_append_only(&rights), "add=x");
 
+	tap_case("admin with a pattern only manages the matching logs");
+	ok(parse("own admin=kv*") == 0 && bk_rights_append_only(&rights),
+	    "the peer still only appends");
+	ok(may(BK_MAY_MANAGE, "kv1") && !may(BK_MAY_MANAGE, "other") &&
+		!may(BK_MAY_MANAGE, ""),
+	    "it manages only those logs");
+	ok(!may(BK_MAY_ADMIN, "kv1") && !may(BK_MAY_MONITOR, "kv1") &&
+		!may(BK_MAY_ADD, "kv1") && !may(BK_MAY_READ, "kv1"),
+	    "it has no other right for them");
+	ok(parse("admin") == 0 && may(BK_MAY_MANAGE, "other"),
+	    "the unlimited admin manages every log");
+	is_int(parse("add=x"), 0, "add=x");
+
 	tap_case("limits have defaults only with own");
 	is_int(bk_rights_limit(&rights, BK_MAX_LOGS), UINT32_MAX, "no limit");
 	is_int(parse("own max-logs=7"), 0, "a limit is valid");
@@ -124,7 +137,7 @@ main(void)
 	test_own();
 
 	tap_case("invalid rights are rejected");
-	is_int(parse("admin=x"), -1, "admin takes no name");
+	is_int(parse("monitor=x"), -1, "monitor takes no name");
 	is_int(parse("relay=x"), -1, "relay takes no name");
 	is_int(parse("write"), -1, "an unknown right is rejected");
 	bk_rights_fini(&rights);

@@ -3,7 +3,8 @@
  * checks that the bookie itself refuses those that the peers file does not allow.
  */
 #include "crypto/trust.h"
-#include "meta/ledger/ledger_tree.h"
+#include "meta/hub/hub_tree.h"
+#include "meta/ledger/tree.h"
 #include "t/lib/fixtures/fakepeer.h"
 #include "t/lib/fixtures/stored_log.h"
 #include "t/lib/test_dir.h"
@@ -53,6 +54,9 @@ static const struct action {
 static struct bk_trust *trust;
 static char dir[200];
 
+#define HUB_LEDGER 3
+#define DELETED_LEDGER 4
+
 /* Give every peer these rights, also on its open connections. */
 static void
 grant(const char *rights)
@@ -63,7 +67,8 @@ grant(const char *rights)
 
 	(void)snprintf(path, sizeof(path), "%s/peers", dir);
 	if ((file = fopen(path, "w")) == NULL ||
-	    fprintf(file, "* plain %s\n", rights) < 0 || fclose(file) != 0)
+	    fprintf(file, "127.0.0.1 plain %s\n", rights) < 0 ||
+	    fclose(file) != 0)
 		err(1, "%s", path);
 	if ((fresh = bk_trust_open(NULL, path, why)) == NULL)
 		errx(1, "%s", why);
@@ -167,6 +172,66 @@ test_revoked_poll(int fd)
 	is_int(receive_response(fd).status, BK_EUA, "the poll is refused");
 }
 
+static void
+put_hub_ledger(const struct bk_tree *tree)
+{
+	struct bk_ledger_meta m;
+	int64_t id;
+
+	require(bk_ledger_read(tree, 1, BK_NO_WATCH, &m, NULL));
+	if (bk_ledger_meta_set_number(&m, BK_SHARD_KEY, 0) != 0)
+		err(1, "metadata");
+	require(bk_ledger_create_node(tree, HUB_LEDGER, &m, &id));
+	bk_ledger_meta_fini(&m);
+}
+
+static bool
+is_refused(int fd, const struct action *a, int64_t ledger_id)
+{
+	struct bk_request req = request_for(a->op, ledger_id, a->flags);
+
+	return (call(fd, &req).status == BK_EUA);
+}
+
+static void
+test_hub_ledger(int fd)
+{
+	tap_case("no request reads a hub's ledger with only own and read");
+	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
+		const struct action *a = &actions[i];
+
+		if (a->all != READ)
+			continue;
+		grant("own read subscribe=*");
+		ok(is_refused(fd, a, HUB_LEDGER), "%s is refused", a->name);
+		ok(is_refused(fd, a, DELETED_LEDGER),
+		    "%s is refused without metadata", a->name);
+		ok(!is_refused(fd, a, 1), "%s of another ledger is not",
+		    a->name);
+		grant("own read subscribe");
+		ok(!is_refused(fd, a, HUB_LEDGER), "subscribe allows %s",
+		    a->name);
+	}
+}
+
+static void
+test_hub_poll(int fd)
+{
+	struct bk_request add = request_for(BK_OP_ADD, HUB_LEDGER, 0);
+	struct bk_request poll = request_for(BK_OP_READ, HUB_LEDGER, POLL);
+
+	tap_case("a long poll of a hub's ledger ends with the right subscribe");
+	grant("add read");
+	is_int(call(fd, &add).status, BK_OK, "the ledger exists");
+	poll.entry_id = -1;
+	poll.timeout_ms = LIMIT / BK_MS;
+	send_request(fd, &poll);
+	expect_silence(fd, "the poll waits");
+	grant("own read");
+	fake_raise(fake_find(HUB_LEDGER), 1);
+	is_int(receive_response(fd).status, BK_EUA, "the poll is refused");
+}
+
 int
 main(void)
 {
@@ -181,6 +246,7 @@ main(void)
 	tree.meta = mem_client_new(meta, NULL, NULL);
 	require(bk_tree_init(&tree));
 	put_closed_ledger(&tree, 1, "127.0.0.1:1", NULL);
+	put_hub_ledger(&tree);
 	server_free(server);
 	server = server_new(loop, &fake,
 	    &(struct server_config){.trust = trust,
@@ -197,6 +263,8 @@ main(void)
 		test_action(fd, &actions[i]);
 	test_state(fd);
 	test_revoked_poll(fd);
+	test_hub_ledger(fd);
+	test_hub_poll(fd);
 	hang_up(fd);
 	bk_meta_close(tree.meta);
 	mem_store_free(meta);
