@@ -113,6 +113,11 @@ set_rule(const struct options *o, struct bk_hubs **hubs)
 	struct result r = {0};
 	enum bk_status status = query(*hubs, &request, &r);
 
+	/* The hub names only the right for this first query. */
+	if (status == BK_EACCESS)
+		bk_log(BK_LOG_ERROR,
+		    "%s: setting a retention rule needs the right 'admin'",
+		    o->topic);
 	if (status != BK_OK)
 		return (status == BK_EOUTCOME ? BK_EUNREACHABLE : status);
 	if (r.no_topic && !rule_is_set(&o->keep)) {

@@ -101,8 +101,15 @@ confirm_and_delete(const struct options *o, struct query *a)
 	enum bk_status deleted = BK_OK;
 	int status = o->has_region_option ? check_region(o, a) : EX_OK;
 
-	if (status != EX_OK ||
-	    (status = list_topic_state(a, o->topic, false, &t)) != EX_OK)
+	if (status != EX_OK)
+		return (status);
+	/* The hub names only the right for this first query. */
+	if ((status = list_topic_state(a, o->topic, false, &t)) == EX_NOPERM &&
+	    !o->dry_run)
+		bk_log(BK_LOG_ERROR,
+		    "deleting the topic needs the rights 'admin' and 'subscribe=%s'",
+		    o->topic);
+	if (status != EX_OK)
 		return (status);
 	(void)bk_put_escaped(&name, bk_text_bytes(o->topic));
 	describe_content(a->hubs->hub, o->topic, &t, content, sizeof(content));

@@ -23,6 +23,7 @@ is_never_refused() {
 
 @test "a manager truncates, configures and deletes the matching logs" {
 	two_machines 1 'add=kv*' 'read=kv*' 'admin=kv*'
+	with_one_copy
 	fill kv1
 	fill kv2
 	seq 50000 | bk-add kv3
@@ -44,6 +45,7 @@ is_never_refused() {
 
 @test "admin=NAME needs no other right, and gives none" {
 	two_machines
+	with_one_copy
 	fill kv
 	list_machine keeper admin=kv
 	on keeper bk-ledger truncate -y --count 1 kv
@@ -61,6 +63,7 @@ is_never_refused() {
 
 @test "a manager only appends to other logs, and administers nothing" {
 	two_machines 1 add read admin=kv
+	with_one_copy
 	fill kv
 	fill other
 	run -77 on web bk-ledger truncate -y --count 1 other
@@ -77,16 +80,19 @@ is_never_refused() {
 
 @test "a manager's pattern gives no right at a hub" {
 	new_gated_cluster
+	with_one_copy
 	start_hub h1
 	admit_machine web 'admin=*' publish subscribe
 	on web hub-sub -s x -c 0 kv
+	run -77 on web hub-sub --list
+	bk-ledger admit --rights web 'admin=*' subscribe monitor
 	run -77 on web hub-relay --delete kv -y
 	[[ $output = *'needs the right admin'$'\n'* ]]
-	run -77 on web hub-sub --list
 }
 
 @test "a truncation keeps the last ledger and the listed pages, and cannot be undone" {
 	two_machines 1 admin=kv
+	with_one_copy
 	fill kv
 	local kv record
 	kv=$(chain_of kv)
@@ -100,6 +106,7 @@ is_never_refused() {
 
 @test "only a manager deletes a page that a truncation has emptied" {
 	two_machines 1 add admin=app.web
+	with_one_copy
 	local id page='bkpage\s1\n-\n-\n' record
 	for id in "$chain" "$db_chain"; do
 		record=$(stored "-bk/chains/$id" | sed 's/count\\s1/first\\s1001\\ncount\\s1002/')
@@ -112,6 +119,7 @@ is_never_refused() {
 
 @test "only a manager deletes the index of a log" {
 	two_machines 1 admin=kv
+	with_one_copy
 	seq 50000 | bk-add app.web
 	bk-ledger index app.web
 	local node
@@ -122,6 +130,7 @@ is_never_refused() {
 
 @test "a manager reads the store's clock, but cannot change its history" {
 	two_machines 1 admin=kv
+	with_one_copy
 	answers OK 'set -bk/chains'
 	answers ENOTEMPTY 'set -bk/chains x'
 	answers ENOTEMPTY 'set -bk/names'
@@ -130,6 +139,7 @@ is_never_refused() {
 
 @test "only a manager finishes a deletion on a new connection" {
 	two_machines 1 admin=kv
+	with_one_copy
 	fill kv
 	local kv name id
 	kv=$(chain_of kv)

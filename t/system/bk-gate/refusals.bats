@@ -28,6 +28,7 @@ needs() {
 # with_queue: starts a hub with one message, and sets $queue to the ledger that holds it.
 with_queue() {
 	new_gated_cluster
+	with_one_copy
 	start_hub h1
 	hub-sub -s hr -c 0 salaries
 	hub-pub -m secret salaries
@@ -43,6 +44,7 @@ with_queue() {
 
 @test "the refusal of a command on a log names the rights for that log" {
 	new_gated_cluster
+	with_one_copy
 	local machines=0
 	bk-add -m a kv
 	needs '' read=kv bk-read kv
@@ -60,6 +62,7 @@ with_queue() {
 
 @test "the refusal of a command on the cluster names an unlimited right" {
 	new_gated_cluster
+	with_one_copy
 	local machines=0
 	bk-add -m a kv
 	needs '' read bk-read "$(last_ledger kv)"
@@ -73,6 +76,7 @@ with_queue() {
 
 @test "a bookie names no log that the key may not see" {
 	two_machines
+	with_one_copy
 	answers EACCESS "load $closed" "read $b1 $db_ledger - 0"
 	grep "needs the right 'read'" raw.log
 }

@@ -18,6 +18,11 @@ two_machines() {
 	blank=("load $closed" 'field state 1' 'field last -1' 'field length 0')
 }
 
+# Lets the server's programs write to a single bookie.
+with_one_copy() {
+	printf '%s 1\n' ensemble write-quorum ack-quorum >>server.conf
+}
+
 # raw_as MACHINE COMMAND...: sends the commands over one connection.
 raw_as() {
 	printf '%s\n' "${@:2}" |
