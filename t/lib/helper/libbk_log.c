@@ -383,6 +383,19 @@ rights(void)
 	bk_disconnect(c);
 }
 
+/* The argument is the id of a later ledger of the log kv. */
+static void
+manager(void)
+{
+	struct bk_connection *c = connect_with(NULL);
+	const struct bk_position at = {strtoll(arguments[0], NULL, 10), 0};
+
+	MUST(bk_truncate_log(c, "kv", &at));
+	MUST(bk_delete_log(c, "kv2"));
+	EXPECT(BK_DENIED, bk_delete_log(c, "app.db"));
+	bk_disconnect(c);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -390,7 +403,7 @@ main(int argc, char **argv)
 	    {"truncation", truncation}, {"descriptors", descriptors},
 	    {"mistakes", mistakes}, {"keys", keys}, {"outage", outage},
 	    {"stall", stall}, {"gaps", gaps}, {"standbys", standbys},
-	    {"move", move}, {"rights", rights}, {0}};
+	    {"move", move}, {"rights", rights}, {"manager", manager}, {0}};
 
 	(void)argc;
 	return (run_scenario(scenarios, argv));

@@ -151,3 +151,13 @@ is_never_refused() {
 	answers OK "get -bk/chains/$kv/p0000000000"
 	answers ENONODE "get -bk/chains/$db_chain/p0000000000"
 }
+
+@test "a program truncates and deletes its logs through libbk" {
+	two_machines 1 'admin=kv*'
+	with_one_copy
+	fill kv
+	fill kv2
+	on web libbk_log manager "$(last_ledger kv)"
+	[ "$(bk-read kv)" = c ]
+	run -66 bk-read kv2
+}
