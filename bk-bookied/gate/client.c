@@ -283,8 +283,7 @@ on_probe(struct gate_client *c, const struct bk_gate_frame *f)
 {
 	const struct bk_bytes any = {0};
 
-	if (!bk_server_conn_has_right(&c->peer, BK_MAY_MONITOR, any) &&
-	    !bk_server_conn_has_right(&c->peer, BK_MAY_ADMIN, any))
+	if (!bk_server_conn_has_right(&c->peer, BK_MAY_MONITOR, any))
 		refuse(c, BK_EACCESS, "this key lacks the right 'monitor'");
 	else if ((c->report = gate_report_new(c->gate->loop, bk_common.cluster,
 		      f, on_report, c)) == NULL)

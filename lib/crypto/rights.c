@@ -283,8 +283,7 @@ static bool
 covers(const struct bk_rights *r, const struct bk_grant *g,
     struct bk_bytes name)
 {
-	char text[NAME_MAX_BYTES + 1];
-	const char *dot;
+	char text[NAME_MAX_BYTES + 1], *rest = text;
 
 	if (g->pattern == NULL && !g->is_own)
 		return (true);
@@ -295,8 +294,8 @@ covers(const struct bk_rights *r, const struct bk_grant *g,
 	text[name.len] = '\0';
 	if (!g->is_own)
 		return (bk_name_matches(g->pattern, text));
-	dot = strchr(text, '.');
-	return (dot != NULL && dot > text && owns(r->host, dot + 1));
+	return (
+	    *strsep(&rest, ".") != '\0' && rest != NULL && owns(r->host, rest));
 }
 
 bool

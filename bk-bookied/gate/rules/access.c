@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
@@ -67,7 +68,8 @@ rules_may_for_chain(struct rules_peer *peer, enum bk_right right,
 {
 	const char *log = rules_known_log(peer, chain_id);
 
-	return (log != NULL && rules_may(peer, right, log));
+	assert(log != NULL);
+	return (rules_may(peer, right, log));
 }
 
 bool
@@ -103,8 +105,6 @@ rules_need_log(struct check *k, enum bk_right right, const char *log)
 	if (right == BK_MAY_READ || rules_may(k->peer, right, log) ||
 	    rules_may(k->peer, BK_MAY_ADD, log))
 		return (BK_OK);
-	if (right == BK_MAY_MANAGE)
-		return (refuse_log(k, BK_RIGHT_BIT(right), log));
 	/* The writer of a log must also read it. */
 	return (refuse_log(k, BK_RIGHT_BIT(right) | BK_RIGHT_BIT(BK_MAY_READ),
 	    log));
@@ -258,16 +258,14 @@ learn_deleted_chain(struct check *k, const struct bk_chain *chain)
 {
 	char log[BK_NAME_MAX + 1] = "";
 	struct bk_chain_page page;
-	enum bk_status status = chain->count == 0 ?
-	    BK_ENONODE :
-	    bk_chain_page_read(k->tree, chain->id,
-		(chain->count - 1) / BK_CHAIN_PAGE, &page, NULL);
+	enum bk_status status = bk_chain_page_read(k->tree, chain->id,
+	    (MAX(chain->count, 1) - 1) / BK_CHAIN_PAGE, &page, NULL);
 
 	if (status != BK_OK)
 		return (status);
 	while (page.n > 0 && *log == '\0')
 		read_log_name(k, page.ledgers[--page.n], chain->id, log);
-	if (*log == '\0' || !rules_may(k->peer, BK_MAY_MANAGE, log))
+	if (!rules_may(k->peer, BK_MAY_MANAGE, log))
 		return (BK_ENONODE);
 	rules_learn_log(k->peer, chain->id, log);
 	return (BK_OK);

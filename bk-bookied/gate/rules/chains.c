@@ -14,14 +14,13 @@
 #include <sys/param.h>
 
 /* Return the second operation, if it is of this kind and directly follows `op`. */
-static struct bk_meta_op *
+static const struct bk_meta_op *
 take_companion(struct check *k, const struct bk_meta_op *op, int kind)
 {
 	if (op != k->ops || k->nops < 2 || (int)op[1].kind != kind ||
 	    (kind == BK_OP_CREATE && op[1].node != BK_NODE_PERSISTENT))
 		return (NULL);
-	k->companion = &k->ops[1];
-	return (&k->ops[1]);
+	return (k->companion = &op[1]);
 }
 
 static bool
@@ -78,9 +77,10 @@ check_creation(struct check *k, struct bk_meta_op *op, int64_t chain_id)
 		return (rules_refuse(k, "create a chain without its name"));
 	if ((status = rules_need_log(k, BK_MAY_ADD, name.name)) != BK_OK)
 		return (status);
-	if (bk_chain_decode(op->data, &c) != BK_OK || c.id != chain_id ||
-	    c.count != 0 || c.state == BK_CHAIN_DELETED || c.restored != 0 ||
-	    c.total.to != 0 || !encodes_chain(op->data, &c))
+	if (bk_chain_decode(op->data, &c) != BK_OK)
+		return (rules_refuse(k, "store this record of a log"));
+	if (c.id != chain_id || c.count != 0 || c.state == BK_CHAIN_DELETED ||
+	    c.restored != 0 || c.total.to != 0 || !encodes_chain(op->data, &c))
 		return (rules_refuse(k, "create a log that is not empty"));
 	if (!rules_was_drawn(k->peer, chain_id))
 		return (BK_EEXIST);

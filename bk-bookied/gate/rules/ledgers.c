@@ -13,7 +13,6 @@
 #include "client/ledger/parked.h"
 #include "meta/bookie/registry.h"
 #include "meta/ledger/closing_time.h"
-#include "quorum/quorum.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,9 +37,7 @@ check_ensemble(struct check *k, const struct bk_ledger_meta *m,
 		if (all->known(all->arg, id) ||
 		    bk_ledger_meta_has_bookie(known, id))
 			continue;
-		status = strchr(id, '/') != NULL ?
-		    BK_ENONODE :
-		    bk_cookie_read(k->tree, id, &cookie);
+		status = bk_cookie_read(k->tree, id, &cookie);
 		bk_node_fini(&cookie);
 	}
 	if (status == BK_ENONODE || status == BK_EINVAL)
@@ -64,10 +61,8 @@ take_summary(struct check *k, struct ledger_write *w)
 static bool
 is_valid_start(const struct bk_ledger_meta *m)
 {
-	struct bk_quorum q = {m->ensemble_size, m->write_quorum, m->ack_quorum};
-
-	return (m->format == 3 && bk_quorum_valid(&q) && m->has_password &&
-	    m->has_ctime && m->ctime_ms >= 0 && m->ctime_ms < BK_LAG_MAX &&
+	return (m->format == 3 && m->has_password && m->has_ctime &&
+	    m->ctime_ms >= 0 && m->ctime_ms < BK_LAG_MAX &&
 	    m->state != BK_LEDGER_IN_RECOVERY && m->last_entry == -1 &&
 	    m->length == 0 && m->nfragments == 1 &&
 	    m->fragments[0].first_entry == 0);
@@ -349,7 +344,6 @@ check_write(struct check *k, struct bk_meta_op *op, struct ledger_write *w)
 	if (op->kind == BK_OP_DELETE)
 		return (check_deletion(k, w));
 	if (bk_ledger_meta_decode(op->data, &w->asked, NULL) != BK_OK ||
-	    w->asked.nfragments == 0 || w->asked.length < 0 ||
 	    (creates && op->node != BK_NODE_PERSISTENT))
 		return (rules_refuse(k, "store invalid metadata of a ledger"));
 	status = creates ? check_creation(k, w) : check_change(k, op, w, &stat);

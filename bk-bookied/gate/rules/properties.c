@@ -140,9 +140,8 @@ int64_t
 rules_predecessor(const struct bk_ledger_meta *m)
 {
 	size_t n = offsetof(struct bk_earlier, order) / sizeof(int64_t);
-	struct bk_earlier e;
+	struct bk_earlier e = {.previous_id = -1};
 
-	return (bk_ledger_numbers_get(m, BK_EARLIER_KEY, &e, n) == n ?
-		e.previous_id :
-		-1);
+	(void)bk_ledger_numbers_get(m, BK_EARLIER_KEY, &e, n);
+	return (e.previous_id);
 }

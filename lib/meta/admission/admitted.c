@@ -167,7 +167,7 @@ decode_key(const char *text, uint8_t key[BK_PUBLIC_KEY])
 }
 
 /* The rights are not parsed here, so that a right of a later release cannot keep a
- * daemon from applying the revocations. */
+ * daemon from applying the revocations. `rest` is NULL for a malformed line. */
 static enum bk_status
 decode_line(struct bk_admitted *l, const char *kind, char *rest)
 {
@@ -190,14 +190,12 @@ enum bk_status
 bk_admitted_decode(struct bk_bytes text, struct bk_admitted *l)
 {
 	enum bk_status status = bk_lines_open(&text, KIND);
-	char line[LINE_SIZE], *rest;
+	char line[LINE_SIZE];
 
 	*l = (struct bk_admitted){0};
-	while (status == BK_OK && text.len > 0) {
-		rest = bk_line_value(&text, line, sizeof(line));
-		status =
-		    rest != NULL ? decode_line(l, line, rest) : BK_EBADMETA;
-	}
+	while (status == BK_OK && text.len > 0)
+		status = decode_line(l, line,
+		    bk_line_value(&text, line, sizeof(line)));
 	if (status != BK_OK)
 		bk_admitted_fini(l);
 	return (status);

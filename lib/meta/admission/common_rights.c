@@ -155,7 +155,9 @@ intersect(char text[TEXT_SIZE], const char *host, const struct bk_rights *a,
 static int
 parse_known(struct bk_rights *r, const struct bk_admitted_key *k)
 {
-	if (parse(r, k->name, k->rights) == 0 && r->host != NULL)
+	/* A failure leaves the rights without a host. */
+	(void)parse(r, k->name, k->rights);
+	if (r->host != NULL)
 		return (0);
 	bk_rights_fini(r);
 	return (errno == ENOMEM ? -1 : parse(r, k->name, "own"));
@@ -199,7 +201,7 @@ bk_admitted_narrow(struct bk_admitted *l, const struct bk_admitted *other,
 		    bk_admitted_newest(other, k->name);
 		bool has_changed = false;
 
-		if (theirs != NULL && strcmp(theirs->rights, k->rights) != 0)
+		if (theirs != NULL)
 			status = narrow_key(k, theirs, &has_changed);
 		if (has_changed && narrowed != NULL)
 			narrowed(arg, k);

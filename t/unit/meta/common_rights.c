@@ -50,6 +50,7 @@ main(void)
 	check("own read add", "own add relay", "own add");
 	check("own admin", "own monitor", "own monitor");
 	check("own read", "own a-later-right read", "own");
+	check("own read", "", "own");
 	tap_case("rights that the other list includes keep their text");
 	check("own READ=a, add='b'", "own add read", "own READ=a, add='b'");
 	tap_case("the narrower of two patterns remains");
