@@ -1,16 +1,18 @@
 #!/usr/bin/env bats
-# What "bk-ledger admit" and "revoke" refuse. No daemon runs, so each case takes little time.
+# What "bk-ledger admit" and "revoke" refuse.
 
+# stores: local zk
 # bats file_tags=quick
 
 load ../../lib/shell/common
 
 setup() {
 	enter_own_folder
-	export BK_CLUSTER=local:$dir/cluster
+	new_cluster
 	key=$(bk-bookied --keygen key)
 }
 
+# bats test_tags=store:local
 @test "admit and revoke refuse invalid operands, and change nothing" {
 	run -64 bk-ledger admit 'web*' "$key"
 	run -64 bk-ledger admit web
@@ -25,6 +27,7 @@ setup() {
 	prints_nothing bk-ledger admit
 }
 
+# bats test_tags=store:local
 @test "admit --test names the rights that a writer lacks" {
 	prints_nothing bk-ledger admit --test app.web web
 	run -77 bk-ledger admit --test log web read=log
@@ -33,17 +36,34 @@ setup() {
 	[ "$output" = read=log ]
 }
 
+# bats test_tags=store:local
 @test "a key belongs to one machine, and never returns after its revocation" {
 	local other
 	other=$(bk-bookied --keygen other)
-	bk-ledger admit web "$key" read=log
+	bk-ledger admit web "$key" own read=log
 	run -73 bk-ledger admit db "$key"
 	run -73 bk-ledger admit web.eu "$other"
 	run -66 bk-ledger admit --rights db admin
-	bk-ledger admit db "$other" monitor
+	bk-ledger admit db "$other" own read
+	bk-ledger admit --rights db monitor
 	[ "$(bk-ledger admit)" = $'db\town monitor\nweb\town read=log' ]
 	bk-ledger revoke web
 	run -66 bk-ledger revoke mail
 	run -73 bk-ledger admit web "$key"
 	[ "$(bk-ledger admit)" = $'db\town monitor' ]
+}
+
+# bats test_tags=store:local
+@test "only the logs of a revoked name keep an overlapping name out" {
+	start_bookie b1
+	bk-add --ensemble 1 --write-quorum 1 --ack-quorum 1 -m line app.db
+	bk-ledger admit web.eu "$key"
+	bk-ledger revoke web.eu
+	bk-ledger admit web "$(bk-bookied --keygen other)"
+}
+
+# bats test_tags=store:zk
+@test "admit refuses a cluster whose daemons use ZooKeeper directly" {
+	run -78 bk-ledger admit web "$key"
+	prints_nothing bk-ledger admit
 }

@@ -99,6 +99,33 @@ test_keys(void)
 	bk_trust_close(t);
 }
 
+static void
+test_hub_ledgers(void)
+{
+	static const struct {
+		const char *line;
+		bool is_barred;
+	} cases[] = {{"web % own read subscribe=*", true},
+	    {"client/users % read", true}, {"client/reader % read", true},
+	    {"web % read", false}, {"client/users tls read", false},
+	    {"web % own admin", false}, {"web % own relay", false},
+	    {"web % own subscribe", false}};
+
+	tap_case(
+	    "an admitted or a user's key needs a right to read hubs' ledgers");
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct bk_trust *t = load(key_file, cases[i].line);
+
+		is_int(bk_peer_is_barred_from_hubs(
+			   bk_trust_lines(t, &(size_t){0})),
+		    cases[i].is_barred, "%s", cases[i].line);
+		bk_trust_close(t);
+	}
+}
+
+#define LONG_PORT \
+	"0000000000000000000000000000000000000000000000000000000000000000"
+
 enum lookup { PLAIN, TLS, NEAR_MISS, TRANSPORT };
 
 static const struct {
@@ -120,6 +147,17 @@ static const struct {
     {PLAIN, "10.0.0.1 plain\n::ffff:10.* plain", "[::ffff:10.0.0.1]:5", 1},
     {PLAIN, "0::ffff:10.0.0.1 plain\n::ffff:10.0.0.1 plain",
 	"[::ffff:10.0.0.1]:5", 1},
+    {PLAIN, "10.0.0.1:5 plain", "10.0.0.1:5", 1},
+    {PLAIN, "*f:10.0.0.1 plain", "[::ffff:10.0.0.1]:5", 1},
+    {PLAIN, "10.* plain\n::ffff:10.0.0.1 plain\n0::ffff:10.0.0.1 plain",
+	"[::ffff:10.0.0.1]:5", 2},
+    {PLAIN, "10.* plain\n::ffff:10.0.0.1 plain\n::ffff:10.* plain",
+	"[::ffff:10.0.0.1]:5", 2},
+    {TRANSPORT, "[ab]:5 plain", "ab:5", BK_TRANSPORT_UNLISTED},
+    {TRANSPORT, "[::1]:5 plain", "[::1", BK_TRANSPORT_UNLISTED},
+    {TRANSPORT, "[::1]:" LONG_PORT "1 plain", "[::1]:" LONG_PORT "2",
+	BK_TRANSPORT_UNLISTED},
+    {NEAR_MISS, "web:1 tls", "web:1", 1},
     {TLS, "* plain\nweb tls", "web", 2},
     {TLS, "web tls", "db", 0},
     {TLS, "* tls", "", 0},
@@ -176,6 +214,7 @@ main(void)
 	test_invalid_files();
 	test_own_key();
 	test_keys();
+	test_hub_ledgers();
 	test_lookups();
 	test_dir_remove(dir);
 	return (tap_done());

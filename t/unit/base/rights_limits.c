@@ -70,6 +70,19 @@ test_names(void)
 }
 
 static void
+test_patterns(void)
+{
+	struct bk_rights r;
+
+	tap_case("the patterns of a right are listed without any others");
+	ok(parse(&r, "web", "own add=x read=a read=b"), "valid rights");
+	is_str(bk_rights_pattern(&r, BK_MAY_READ, 0), "a", "the first");
+	is_str(bk_rights_pattern(&r, BK_MAY_READ, 1), "b", "the second");
+	is_str(bk_rights_pattern(&r, BK_MAY_READ, 2), NULL, "the end");
+	bk_rights_fini(&r);
+}
+
+static void
 test_comparisons(void)
 {
 	static const struct {
@@ -84,6 +97,7 @@ test_comparisons(void)
 	    {"read add", "web", "read", true, false},
 	    {"read", "web", "", false, false},
 	    {"", "web", "", true, true},
+	    {"own", "web", "own read", false, false},
 	    {"own", "web", "own", true, true},
 	    {"add read", "web", "own", true, false},
 	    {"own read=a", "db", "own", false, false},
@@ -110,6 +124,7 @@ main(void)
 {
 	test_invalid();
 	test_names();
+	test_patterns();
 	test_comparisons();
 	return (tap_done());
 }

@@ -1,5 +1,5 @@
 /* peer_rights.c - tests who may use a Unix socket, and which rights a connection has. */
-#include "daemon/conn/server_conn.h"
+#include "daemon/conn/missing_rights.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 
@@ -133,6 +133,9 @@ test_rights(void)
 	ok(bk_server_conn_has_named_right(&c, BK_MAY_READ) &&
 		!bk_server_conn_has_named_right(&c, BK_MAY_PUBLISH),
 	    "for any log");
+	is_int(bk_missing_rights(&c,
+		   BK_RIGHT_BIT(BK_MAY_ADD) | BK_RIGHT_BIT(BK_MAY_READ), log),
+	    BK_RIGHT_BIT(BK_MAY_ADD), "it lacks the other right");
 	bk_rights_fini(&line.rights);
 	bk_trust_close(open);
 	bk_trust_close(listed);

@@ -341,6 +341,71 @@ test_region_key(void)
 	    "the hub refuses the peer");
 }
 
+static struct bk_hub_response
+ask(int fd, const struct bk_hub_request *r)
+{
+	struct bk_buf frames = {0};
+
+	must(bk_hub_request_encode(r, &frames));
+	send_frames(fd, &frames);
+	return (receive(fd));
+}
+
+static void
+test_resume_list(void)
+{
+	static const char *const topics[] = {"secret", "other"};
+	struct bk_hub_request r = {.type = BK_HUB_REQ_SUBSCRIBE,
+	    .txn_id = REQUEST_TXN,
+	    .subscriber = bk_text_bytes("resumer"),
+	    .mode = BK_HUB_CREATE_OR_ATTACH,
+	    .sub_flags = BK_SUB_EXTENDED};
+	struct bk_buf list = {0};
+	int fd = dial_from(1), resumed = 0;
+
+	tap_case("a list resumes no topic that the peers file does not allow");
+	for (size_t i = 0; i < 2; i++) {
+		r.topic = bk_text_bytes(topics[i]);
+		is_int(ask(fd, &r).code, BK_HUB_OK, "subscribe to %s",
+		    topics[i]);
+		must(bk_hub_resume_put(&list, r.topic, 0));
+	}
+	(void)close(fd);
+	fd = dial_from(9); /* This client has the right subscribe=other. */
+	r.type = BK_HUB_REQ_RESUME;
+	r.resume = bk_buf_content(&list);
+	r.sub_flags |= BK_SUB_RESUME;
+	/* The hub may not have noticed the end of the first connection yet. */
+	for (int tries = 0; resumed == 0 && tries < 10000; tries++) {
+		struct bk_bytes result = ask(fd, &r).result;
+
+		for (size_t i = 0; i < result.len; i++)
+			resumed += __builtin_popcount(result.data[i]);
+	}
+	is_int(resumed, 1, "only one subscription is resumed");
+	(void)close(fd);
+	bk_buf_fini(&list);
+}
+
+static void
+test_old_consumer(void)
+{
+	struct bk_buf frames = {0};
+	int fd = dial_from(1);
+
+	tap_case("a client of an unsupported release cannot subscribe");
+	must(bk_hub_request_encode(
+	    &(struct bk_hub_request){.type = BK_HUB_REQ_CREDIT,
+		.credit_bytes = 4096,
+		.credit_messages = 8,
+		.level = 1},
+	    &frames));
+	put_request(BK_HUB_REQ_SUBSCRIBE, "old", &frames);
+	send_frames(fd, &frames);
+	is_int(receive(fd).code, BK_HUB_MALFORMED, "the hub refuses it");
+	(void)close(fd);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -376,8 +441,11 @@ main(int argc, char **argv)
 			    names[type]);
 		bk_buf_fini(&row);
 	}
-	if (!records)
+	if (!records) {
 		test_region_key();
+		test_resume_list();
+		test_old_consumer();
+	}
 	(void)close(owner);
 	bookie_process_stop(&hub, SIGKILL);
 	for (int i = 0; i < BOOKIES; i++)
