@@ -2,14 +2,14 @@
 
 .PHONY: prepare-quick prepare-full prepare-java prepare-deep check check-rest \
 	check-release check-long check-vm check-all check-unit check-bats check-ops \
-	check-recipes check-interop check-deep explore mutants coverage soak bench \
+	check-recipes check-interop check-deep explore mutants sweep coverage soak bench \
 	lint print-warnings format
 
 run_tests = BUILD=$(BUILD) t/run $(RUN_OPTIONS)
 
 # Only "make check" can do without ZooKeeper.
 check-rest check-release check-long check-vm check-all check-unit check-bats check-ops \
-    check-recipes check-interop check-deep explore mutants coverage soak bench \
+    check-recipes check-interop check-deep explore mutants sweep coverage soak bench \
     lint: export ZOOKEEPER = yes
 
 prepare-quick:
@@ -49,12 +49,16 @@ check-release: prepare-java
 	trap 'kill -s TERM -- -$$!; exit 130' INT TERM; \
 	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) release || failed="$$failed tests"; \
 	t/mutants/run || failed="$$failed mutants"; \
+	t/mutants/sweep/run || failed="$$failed sweep"; \
 	wait $$! || failed="$$failed lint"; \
 	cat $(BUILD)/lint.out; \
 	[ -z "$$failed" ] || { echo "failed:$$failed"; exit 1; }
 
 mutants: prepare-quick
 	t/mutants/run $(PATCHES)
+
+sweep: prepare-quick
+	t/mutants/sweep/run $(CONDITIONS)
 
 check-long: prepare-java prepare-deep
 	@.ci/install recipes apache

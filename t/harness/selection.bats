@@ -101,5 +101,6 @@ is_in_code() {
 
 @test "make check-release runs the patches of t/mutants, and each still applies" {
 	env -u MAKEFLAGS make -n -C "$top" check-release | grep '^t/mutants/run ||'
+	env -u MAKEFLAGS make -n -C "$top" check-release | grep '^t/mutants/sweep/run ||'
 	"$top/t/mutants/run" -n
 }
