@@ -16,12 +16,12 @@ static char name[BK_NAME_MAX + 1];
 static void
 known(void *arg)
 {
-	struct bk_bytes n = {NULL, 0};
+	struct ledger_owner owner = {};
 
 	(void)arg;
-	told = ledger_name(names, wanted, arrival, &n);
-	(void)snprintf(name, sizeof(name), "%.*s", (int)n.len,
-	    n.len > 0 ? (const char *)n.data : "");
+	told = ledger_name(names, wanted, arrival, &owner);
+	(void)snprintf(name, sizeof(name), "%.*s", (int)owner.log.len,
+	    owner.log.len > 0 ? (const char *)owner.log.data : "");
 }
 
 static enum bk_status
