@@ -34,6 +34,8 @@ TREE = Path('build/sweep')
 # Each source has its own range of numbers, so a change recompiles only that source.
 NUMBERS_PER_SOURCE = 1000
 CLEAN_RUN_LIMIT = 600
+PROCESSORS = os.process_cpu_count() or 1
+JOBS = int(os.environ.get('JOBS') or 3 * PROCESSORS)
 
 
 @dataclass
@@ -142,7 +144,7 @@ def files_in(tree: Path) -> set[Path]:
 
 def build(test: Test) -> None:
     target = 'sweep-programs' if test.case else f'build/t/{Path(test.path).stem}'
-    if subprocess.run(['make', '-s', '-C', TREE, f'-j{os.process_cpu_count()}',
+    if subprocess.run(['make', '-s', '-C', TREE, f'-j{min(JOBS, PROCESSORS)}',
                        '-f', 'Makefile', '-f', 't/mutants/rules.mk', target]).returncode:
         sys.exit(f'cannot build {target} in {TREE}')
 
@@ -230,8 +232,7 @@ class Sweep:
 def workers() -> Iterator[ThreadPoolExecutor]:
     """Provide the threads for the tests, and finally end all their processes."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    jobs = int(os.environ.get('JOBS') or 3 * (os.process_cpu_count() or 1))
-    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(jobs) as pool:
+    with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(JOBS) as pool:
         os.chmod(scratch, 0o755)
         tempfile.tempdir = scratch
         try:
