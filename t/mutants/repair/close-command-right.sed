@@ -4,4 +4,4 @@
 # case: a peer that may only read can neither delete nor fence
 # expect: close log: not refused
 s/rights_for_operands(/(void)(/
-s/bk_require_log(s, BK_INTENT_MANAGE, name)/EX_OK/
+s/bk_require_log_state(s, name)/EX_OK/
