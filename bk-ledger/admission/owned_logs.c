@@ -64,10 +64,10 @@ list_servers(const struct bk_tree *t, struct bk_buf *hosts)
 static bool
 is_named_after(const char *log, const char *host)
 {
-	size_t len = strlen(log), n = strlen(host);
-
-	return (n > 0 && len > n && log[len - n - 1] == '.' &&
-	    strcmp(log + len - n, host) == 0);
+	while ((log = strchr(log, '.')) != NULL && *++log != '\0')
+		if (strcmp(log, host) == 0)
+			return (true);
+	return (false);
 }
 
 static const char *

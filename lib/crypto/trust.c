@@ -505,8 +505,6 @@ find_plain(const struct bk_trust *t, const char *address)
 		    (first != NULL && !bk_peer_line_overrides(line, first)) ||
 		    !matches_address(line, &host, address))
 			continue;
-		if (first != NULL)
-			return (line);
 		first = line;
 	}
 	return (first);

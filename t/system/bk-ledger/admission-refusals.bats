@@ -55,6 +55,10 @@ setup() {
 
 # bats test_tags=store:local
 @test "only the logs of a revoked name keep an overlapping name out" {
+	# Only a bookie with a peers file confirms a revocation.
+	echo "127.0.0.1:* $(bk-bookied --keygen server.key)" >peers
+	printf '%s\n' "key-file $dir/server.key" "peers-file $dir/peers" >config
+	export BK_CONFIG=$dir/config
 	start_bookie b1
 	bk-add --ensemble 1 --write-quorum 1 --ack-quorum 1 -m line app.db
 	bk-ledger admit web.eu "$key"

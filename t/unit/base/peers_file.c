@@ -153,6 +153,7 @@ static const struct {
 	"[::ffff:10.0.0.1]:5", 2},
     {PLAIN, "10.* plain\n::ffff:10.0.0.1 plain\n::ffff:10.* plain",
 	"[::ffff:10.0.0.1]:5", 2},
+    {TRANSPORT, "[::1]:5 plain", "web", BK_TRANSPORT_UNLISTED},
     {TRANSPORT, "[ab]:5 plain", "ab:5", BK_TRANSPORT_UNLISTED},
     {TRANSPORT, "[::1]:5 plain", "[::1", BK_TRANSPORT_UNLISTED},
     {TRANSPORT, "[::1]:" LONG_PORT "1 plain", "[::1]:" LONG_PORT "2",
