@@ -59,7 +59,7 @@ parse_rights(struct request *r, char **words, struct bk_rights *parsed)
 	memcpy(copy, r->rights, sizeof(copy));
 	if (bk_rights_parse_for(parsed, r->name, copy, &mistake) == -1)
 		bk_usage(
-		    "invalid right in '%s'; expected add[=NAME], read[=NAME], publish[=TOPIC], subscribe[=TOPIC], monitor, admin, relay, max-sessions=N, max-logs=N or max-watches=N",
+		    "invalid right in '%s'; expected add[=NAME], read[=NAME], publish[=TOPIC], subscribe[=TOPIC], monitor, admin[=NAME], relay, max-sessions=N, max-logs=N, max-watches=N or max-growth=SIZE",
 		    r->rights);
 	if (mistake != NULL) {
 		bk_rights_fini(parsed);

@@ -14,6 +14,7 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/readable.h"
 #include "bk-ledger/common/restored.h"
 #include "bk-ledger/common/rights.h"
 #include "bk-ledger/integrity/accept_loss.h"
@@ -458,13 +459,15 @@ check_all(const struct checking *defaults)
 {
 	struct checking k = *defaults;
 	int64_t *ids;
-	enum bk_status status = ledger_list_all(k.runtime, &ids, &k.n);
+	enum bk_status status = readable_list_all(k.runtime, &ids, &k.n);
 	int code, metadata;
 
 	if (status != BK_OK)
 		return (bk_runtime_fail(status, "cannot list the ledgers"));
 	k.ids = ids;
-	code = check_ledgers(&k);
+	if ((code = check_ledgers(&k)) == EX_NOPERM)
+		bk_log(BK_LOG_ERROR,
+		    "checking all ledgers needs the right 'read'");
 	metadata = corrupt_metadata_report(k.runtime, ids, k.n);
 	free(ids);
 	return (metadata != EX_OK ? metadata : code);

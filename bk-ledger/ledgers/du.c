@@ -20,6 +20,7 @@
 #include "base/array.h"
 #include "base/log/log.h"
 #include "base/saturate.h"
+#include "bk-ledger/common/readable.h"
 #include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
 #include "config/opt/common.h"
@@ -86,6 +87,8 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 {
 	struct usage_list *sh = arg;
 
+	if (readable_is_barred(sh->s, m))
+		return;
 	if (opt.disk && !sh->failed)
 		disk_usage_add(&sh->disk, id, m, sh->n);
 	add_usage(sh, bk_ledger_chain_id(m),

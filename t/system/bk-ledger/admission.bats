@@ -167,7 +167,7 @@ is_refused() {
 	run -77 as a hub-pub -m 1 orders
 	[[ $output = *'needs the right publish=orders'* ]]
 	run -77 as a hub-sub -s reader -c 0 --match 'other.*'
-	[[ $output = *'needs the right subscribe=PATTERN'* ]]
+	[[ $output = *'needs the right subscribe=other.*'* ]]
 	bk-ledger admit --rights laptop subscribe=orders publish=orders
 	as a hub-sub -s reader -c 0 orders
 	start_as sub a hub-sub -s reader orders
