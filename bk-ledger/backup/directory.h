@@ -42,8 +42,8 @@ struct directory {
 	/* If directory_check_space() caused that failure, what it left the space for. */
 	enum { SPARED_NOTHING, SPARED_BOOKIE, SPARED_STORE } spared;
 	bool has_new_backup; /* Later failures are then reported at once. */
-	bool
-	    has_incomplete_backup; /* The run has failed only because of gaps. */
+	/* The run has failed only because its backup is incomplete. */
+	bool has_incomplete_backup;
 	int code; /* The exit status of the first reported error, or EX_OK. */
 };
 

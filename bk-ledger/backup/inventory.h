@@ -23,7 +23,7 @@ struct file_inventory {
 	size_t readable_from;
 	/* The last explicit --keep according to the newest manifest, or 0 if it is unknown. */
 	int64_t recorded_keep;
-	/* Pruning keeps the manifest that file_inventory_spare() has chosen. */
+	/* While `spares` is set, pruning keeps the manifest with the index `spared`. */
 	bool spares;
 	size_t spared;
 	bool is_quiet; /* Damaged manifests have been reported already. */

@@ -71,7 +71,7 @@ struct fetch {
 	int64_t length;  /* The length in the header of the last entry read. */
 	int64_t bytes;   /* The size of the entries read. */
 	bool has_ended;  /* An unconfirmed entry does not exist. */
-	/* From the first failed read on, the holdings and the metadata that they go by. */
+	/* The first failed read sets up `held`, with its own copy of the metadata. */
 	struct holdings held;
 	struct bk_ledger_meta searched;
 	struct bk_ledger_keys searched_keys;

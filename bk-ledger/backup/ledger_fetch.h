@@ -16,8 +16,8 @@ struct ledger_fetch {
 	struct bk_client *c;
 	int64_t id;
 	struct ledger_end end;
-	uint64_t
-	    *progress; /* The sizes of the copied entries are added to this. */
+	/* The sizes of the copied entries are added to this counter. */
+	uint64_t *progress;
 
 	/* The entries that all their bookies report missing or damaged, except those that the
 	 * metadata records as lost. */

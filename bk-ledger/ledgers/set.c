@@ -167,7 +167,9 @@ static int nmatched;
 static int
 exit_status(const struct bk_operand *t, enum bk_status status)
 {
-	if (status == BK_OK || (status == BK_ENONAME && t->nlater < nmatched))
+	bool is_matched = t->nlater < nmatched;
+
+	if (status == BK_OK || (status == BK_ENONAME && is_matched))
 		return (EX_OK);
 	return (bk_runtime_fail(status, "%s", t->text));
 }

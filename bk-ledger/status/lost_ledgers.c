@@ -1,4 +1,4 @@
-/* lost_ledgers.c - advises to give up entries under the same conditions as "check" does. */
+/* lost_ledgers.c - advises giving up entries under the same conditions as "check" does. */
 #include "bk-ledger/status/lost_ledgers.h"
 
 #include "bk-ledger/common/ledger.h"

@@ -42,8 +42,8 @@ struct expiry {
 	uint64_t store_session;
 	int64_t connected;
 	int64_t quiet, quiet_until;
-	char **
-	    failed_logs; /* The logs that have failed since the quiet time began. */
+	/* The logs that have failed since the quiet time began. */
+	char **failed_logs;
 	size_t nfailed;
 	bool reported_outage;
 	bool reported_sealed;

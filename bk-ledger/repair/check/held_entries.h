@@ -40,8 +40,8 @@ struct held_entries {
 
 	bool is_listed; /* `ids` has the bookie's list. */
 	struct bk_runs ids;
-	enum bk_status
-	    list_status; /* The response to the request for the list. */
+	/* The status of the response to the request for the list. */
+	enum bk_status list_status;
 	/* The length of the gap at the latest request for the list, or 0. */
 	int64_t asked_at;
 	bool is_down; /* The bookie is not registered, and has not responded. */

@@ -57,8 +57,8 @@ struct bk_index_plan {
 	/* The positions of the ledgers that a search must always open, because they are
 	 * open or missing, or may have lost entries. */
 	struct bk_runs irregular;
-	struct bk_runs
-	    corrupt; /* The ids of the ledgers with undecodable metadata. */
+	/* The ids of the ledgers with undecodable metadata. */
+	struct bk_runs corrupt;
 	struct bk_plan_ledger *ledgers; /* The closed ones. */
 	size_t nledgers;
 	struct bk_plan_ledger

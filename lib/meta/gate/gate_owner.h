@@ -3,7 +3,9 @@
  *
  * A session outlives its connection, and even its gate. Each session of a limited key
  * therefore has an ephemeral node beside its fence (see zk_link.h), whose name adds the key.
- * The data is the session's password, with which any gate can end it.
+ * The data is the session's password, with which any gate can end it. Keys that may read all
+ * metadata see that password, but it is no secret: anybody can compute it from the session's
+ * id, and a gate resumes a session only with a signed ticket.
  */
 #ifndef BK_GATE_OWNER_H
 #define BK_GATE_OWNER_H

@@ -48,8 +48,8 @@ struct summary {
 	enum bk_status status;
 	int64_t length;
 	bool is_final; /* true if the length cannot change */
-	bool
-	    has_false_size; /* The stated size is impossible, so `length` is 0. */
+	/* true if the stated size is impossible; `length` is then 0 */
+	bool has_false_size;
 	/* The count limit counts a ledger and its continuations (ledgers added
 	 * by automatic rollover, for example) as one group. If this ledger is a
 	 * continuation, the field is the position in the log at which its group
