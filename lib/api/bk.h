@@ -157,7 +157,7 @@ struct bk_job {
 
 /* Diagnostics. */
 
-/* Return the version of the library, such as "0.8.0". */
+/* Return the version of the library, such as "0.9.0". */
 const char *bk_version(void);
 /* Return a short, static description of a result. */
 const char *bk_strerror(int result);
