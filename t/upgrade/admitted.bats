@@ -81,6 +81,23 @@ has_revocation() {
 	    jq -e '.properties["bk.created.at"]'
 }
 
+@test "the origin of a gate's copy tells a change of the rights from a restore" {
+	local rights=$listed' admin=kv max-growth=8m'
+	unpack version-1-with-origin
+	[ "$(bk-ledger admit)" = "$rights" ]
+	cp -a gate saved-gate
+	bk-ledger admit --rights web7 read
+	bk-ledger dump >wider
+	start_gate
+	stop gate
+	[ "$(bk-ledger admit)" = $'web7\town read' ]
+	rm -r store gate
+	mv saved-gate gate
+	bk-ledger load --key-file server.key --peers-file peers <wider
+	start_gate
+	wait_until 60 eval '[[ $(bk-ledger admit) = *"my topic"* ]]'
+}
+
 @test "a dump and the file of revocations are read" {
 	unpack version-1
 	rm -r store
