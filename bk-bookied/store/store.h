@@ -271,7 +271,8 @@ int store_used_ids(struct store *s, int64_t **ids, size_t *n);
 uint64_t store_ledger_bytes(struct store *s, int64_t ledger_id);
 /* Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
  * 7 days, so that its old writer cannot resume. The 7 days start again whenever
- * a request is refused because of the fence. */
+ * a request is refused because of the fence. A restore or a repair can copy entries to
+ * such a ledger, which then exists again and is still fenced. */
 enum bk_status store_remove(struct store *s, int64_t ledger_id);
 /* Remove the entries of a ledger that still exists. The ledger is left fenced,
  * so that its old writer cannot resume, and in limbo, so that the bookie denies

@@ -126,12 +126,56 @@ authorize_ledger(struct store *s, int64_t ledger_id, struct bk_bytes key,
 	return (BK_EUA);
 }
 
+/* Turn a removed ledger into an empty one that is fenced and in limbo. Its key is journaled
+ * later, so that the ledger is fenced wherever a crash cuts the journal. Return 0 or -1. */
+static int
+revive_fenced(struct store *s, struct ledger *l)
+{
+	if (store_prepare_state(s) == -1 ||
+	    store_append(s, JOURNAL_FENCE, l->id, (struct bk_bytes){0}, true) ==
+		0)
+		return (-1);
+	store_revive(s, l);
+	l->fenced = l->limbo = 1;
+	l->changed = (uint32_t)s->last_position;
+	store_save_state(s, l);
+	return (0);
+}
+
+/* Let a restore or a repair copy entries to a ledger that was fenced and then deleted. The
+ * fence stays, so that the old writer cannot resume. */
+static enum bk_status
+recreate_for_copy(struct store *s, struct ledger *l, struct bk_bytes key)
+{
+	enum bk_status status;
+
+	if (revive_fenced(s, l) == -1)
+		return (store_append_error(s));
+	status = adopt_key(s, l->id, key, true, &l);
+	/* The deletion has lost nothing, but the bookie may have another reason for limbo. */
+	if (status == BK_OK && !store_in_limbo(s, l->id, NULL))
+		(void)store_set_limbo(s, l->id, false);
+	if (l->limbo && s->events.entered_limbo != NULL)
+		s->events.entered_limbo(s->arg, l->id, l->id);
+	assert(l->fenced);
+	return (status);
+}
+
 enum bk_status
 store_authorize_add(struct store *s, const struct store_add *add,
     struct ledger **found, uint64_t *position)
 {
 	uint64_t id = bk_be64_get(add->entry.data);
+	/* The adds of a ledger's recovery have high priority. */
+	bool is_copy =
+	    add->recovery && !add->high_priority && add->rules == NULL;
+	struct ledger *l =
+	    is_copy ? ledgers_find(s->ledgers, (int64_t)id) : NULL;
+	enum bk_status status;
 
+	if (l != NULL && is_fenced_tombstone(s, l) &&
+	    (status = recreate_for_copy(s, l, add->master_key)) != BK_OK)
+		return (status);
 	if (add->recovery)
 		s->recovery_times[id % STORE_RECOVERY_SLOTS] = bk_clock_now();
 	return (authorize_ledger(s, (int64_t)id, add->master_key,
@@ -299,26 +343,19 @@ store_remove(struct store *s, int64_t ledger_id)
 }
 
 /* Recreate a removed ledger with the master key number `key`, which may be 0.
- * The fence is journaled before the key, so that the ledger is fenced wherever a
- * crash cuts the journal. Return whether the ledger has taken the key. */
+ * Return whether the ledger has taken the key. */
 static bool
 recreate_in_limbo(struct store *s, struct ledger *l, uint32_t key)
 {
-	bool has_key;
-
-	if (store_prepare_state(s) == -1 ||
-	    store_append(s, JOURNAL_FENCE, l->id, (struct bk_bytes){0}, true) ==
-		0)
-		return (false);
-	store_revive(s, l);
-	l->fenced = l->limbo = 1;
-	has_key = key != 0 &&
+	if (revive_fenced(s, l) == -1 || key == 0 ||
+	    store_prepare_state(s) == -1 ||
 	    store_append(s, JOURNAL_KEY, l->id,
-		keys_get(ledgers_keys(s->ledgers), key), true) != 0;
-	l->key = has_key ? key & KEYS_MAX : 0;
+		keys_get(ledgers_keys(s->ledgers), key), true) == 0)
+		return (false);
+	l->key = key & KEYS_MAX;
 	l->changed = (uint32_t)s->last_position;
 	store_save_state(s, l);
-	return (has_key);
+	return (true);
 }
 
 static enum bk_status

@@ -3,4 +3,4 @@
 # test: t/unit/bookie/store/store_rules.c
 # case: fences, keys and limbo survive a stop
 # expect: at once: a discarded ledger is fenced
-/^recreate_in_limbo(/,/^}/s/l->fenced = l->limbo = 1/l->limbo = 1/
+/^revive_fenced(/,/^}/s/l->fenced = l->limbo = 1/l->limbo = 1/

@@ -1,6 +1,6 @@
 /*
  * discard_faults.c - refuses each journal record with which the storage discards
- * a ledger. The ledger must stay fenced in every case.
+ * a ledger, or recreates a deleted one. The ledger must stay fenced in every case.
  *
  * The test includes the source, to replace the function that appends the records.
  */
@@ -28,20 +28,26 @@ faulty_append(struct store *s, enum journal_kind kind, int64_t ledger_id,
 	return (0);
 }
 
-int
-main(void)
+static struct store_fixture f;
+
+static void
+open_with_fenced_ledger(void)
 {
-	struct store_fixture f;
+	st_init(&f, 1);
+	f.config.journal_max = 64 << 10;
+	f.config.ballast_bytes = 4096;
+	st_reopen(&f);
+	is_int(st_add(&f, 1, 0) | st_fence(&f, 1), BK_OK, "a ledger is fenced");
+}
+
+static void
+test_discard(void)
+{
 	int n = 0;
 
 	tap_case("a discarded ledger stays fenced if any record is refused");
 	for (bool was_hit = true; was_hit; n++) {
-		st_init(&f, 1);
-		f.config.journal_max = 64 << 10;
-		f.config.ballast_bytes = 4096;
-		st_reopen(&f);
-		is_int(st_add(&f, 1, 0) | st_fence(&f, 1), BK_OK,
-		    "a ledger is fenced");
+		open_with_fenced_ledger();
 		appends_left = n;
 		(void)store_discard(f.store, 1);
 		was_hit = appends_left < 0;
@@ -57,5 +63,66 @@ main(void)
 		st_fini(&f);
 	}
 	ok(n > 3, "discarding takes several records");
+}
+
+static void
+test_failed_copy(void)
+{
+	int n = 0;
+
+	tap_case(
+	    "a deleted ledger stays fenced if a record of its copy is refused");
+	for (bool was_hit = true; was_hit; n++) {
+		open_with_fenced_ledger();
+		is_int(store_remove(f.store, 1), BK_OK, "it is removed");
+		appends_left = n;
+		(void)st_recovery_add(&f, 1, 1);
+		was_hit = appends_left < 0;
+		appends_left = -1;
+		for (int start = 0; start < 2; start++) {
+			enum bk_status status = st_add(&f, 1, 2);
+
+			ok(status == BK_EFENCED || status == BK_EIO,
+			    "record %d: an add is refused", n);
+			st_reopen(&f);
+		}
+		is_int(st_recovery_add(&f, 1, 1), BK_OK,
+		    "the copy can be repeated");
+		is_int(st_add(&f, 1, 2), BK_EFENCED, "the ledger is fenced");
+		st_fini(&f);
+	}
+	ok(n > 2, "recreating takes several records");
+}
+
+static void
+test_copy(void)
+{
+	struct store_add recovery = {.master_key = st_key,
+	    .recovery = true,
+	    .high_priority = true};
+
+	tap_case("a copy recreates a deleted ledger, which stays fenced");
+	open_with_fenced_ledger();
+	is_int(store_remove(f.store, 1), BK_OK, "it is removed");
+	is_int(st_add_as(&f, &recovery, 1, 1, 10, 0), BK_EFENCED,
+	    "a late recovery is refused");
+	is_int(st_recovery_add(&f, 1, 1), BK_OK, "an entry is copied");
+	for (int start = 0; start < 2; start++) {
+		is_int(st_add(&f, 1, 2), BK_EFENCED,
+		    "the old writer is refused");
+		is_int(st_check(&f, 1, 1), BK_OK, "the copy is stored");
+		is_int(st_check(&f, 1, 0), BK_ENOENTRY,
+		    "the deleted entry is denied");
+		st_reopen(&f);
+	}
+	st_fini(&f);
+}
+
+int
+main(void)
+{
+	test_discard();
+	test_failed_copy();
+	test_copy();
 	return (tap_done());
 }
