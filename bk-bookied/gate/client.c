@@ -149,15 +149,17 @@ gate_client_update(struct gate_client *c)
 		    "the connections of this key hold too much data in the gate");
 }
 
-enum { INSTANCE, COOKIES, LOADING, WELCOME_NODES };
+enum { INSTANCE, COOKIES, LOADING, RETENTION, WELCOME_NODES };
 
-/* Read the nodes for a WELCOME in one round trip. A missing one gives an empty result. */
+/* Read the nodes for a WELCOME in one round trip. A missing one gives an empty result, and so
+ * does a corrupt default retention. */
 static enum bk_status
 read_nodes(const struct bk_tree *tree, struct bk_node nodes[WELCOME_NODES])
 {
 	static const char *const suffixes[] = {[INSTANCE] = "/INSTANCEID",
 	    [COOKIES] = "/cookies",
-	    [LOADING] = BK_META_LOADING};
+	    [LOADING] = BK_META_LOADING,
+	    [RETENTION] = BK_DEFAULT_RETENTION_PATH};
 	struct bk_node_call *calls[WELCOME_NODES];
 	enum bk_status status, result = BK_OK;
 	char path[BK_PATH_MAX + 1];
@@ -169,7 +171,8 @@ read_nodes(const struct bk_tree *tree, struct bk_node nodes[WELCOME_NODES])
 	}
 	for (size_t i = 0; i < WELCOME_NODES; i++)
 		if ((status = bk_node_end(tree->meta, calls[i])) != BK_OK &&
-		    status != BK_ENONODE)
+		    status != BK_ENONODE &&
+		    (i != RETENTION || status != BK_EBADMETA))
 			result = status;
 	return (result);
 }
@@ -202,6 +205,7 @@ welcome(void *arg)
 {
 	struct gate_client *c = arg;
 	const struct gate_defaults *defaults = gate_options_defaults();
+	struct bk_default_retention retention = defaults->retention;
 	struct bk_node nodes[WELCOME_NODES] = {0};
 	const struct bk_bytes *instance = &nodes[INSTANCE].data;
 	enum bk_status status;
@@ -209,6 +213,7 @@ welcome(void *arg)
 
 	if ((status = open_store(c)) == BK_OK)
 		status = read_nodes(&c->tree, nodes);
+	bk_default_retention_fill(&retention, nodes[RETENTION].data);
 	(void)snprintf(id, sizeof(id), "%.*s", (int)instance->len,
 	    instance->len > 0 ? (const char *)instance->data : "");
 	if (status == BK_OK)
@@ -224,8 +229,8 @@ welcome(void *arg)
 			.is_append_only =
 			    bk_server_conn_is_append_only(&c->peer),
 			.nbookies = nodes[COOKIES].stat.nchildren,
-			.keep_time = defaults->keep_time,
-			.keep_size = defaults->keep_size,
+			.keep_time = retention.keep_time,
+			.keep_size = retention.keep_size,
 			.ensemble = defaults->ensemble,
 			.write_quorum = defaults->write_quorum,
 			.ack_quorum = defaults->ack_quorum,

@@ -54,10 +54,12 @@ copies(const char *name)
 static void
 note_defaults(void)
 {
-	(void)strlcpy(passed_on.keep_time, setting("bk-add", "keep-time"),
-	    sizeof(passed_on.keep_time));
-	(void)strlcpy(passed_on.keep_size, setting("bk-add", "keep-size"),
-	    sizeof(passed_on.keep_size));
+	struct bk_default_retention *d = &passed_on.retention;
+
+	(void)strlcpy(d->keep_time, setting("bk-add", "keep-time"),
+	    sizeof(d->keep_time));
+	(void)strlcpy(d->keep_size, setting("bk-add", "keep-size"),
+	    sizeof(d->keep_size));
 	passed_on.ensemble = copies("ensemble");
 	passed_on.write_quorum = copies("write-quorum");
 	passed_on.ack_quorum = copies("ack-quorum");

@@ -4,6 +4,7 @@
 
 #include "config/opt/common.h"
 #include "daemon/start.h"
+#include "meta/ledger/default_retention.h"
 
 struct gate_options {
 	struct bk_daemon_options run;
@@ -14,7 +15,7 @@ struct gate_options {
 
 /* The settings that the server's writers use, and the gate passes on. Each may be "" or 0. */
 struct gate_defaults {
-	char keep_time[64], keep_size[64];
+	struct bk_default_retention retention;
 	uint32_t ensemble, write_quorum, ack_quorum;
 };
 

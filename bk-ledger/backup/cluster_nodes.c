@@ -1,6 +1,8 @@
 /* cluster_nodes.c - saves the cluster-wide nodes, and recognizes their records. */
 #include "bk-ledger/backup/cluster_nodes.h"
 
+#include "bk-ledger/backup/server_retention.h"
+
 #include "meta/admission/admitted.h"
 #include "meta/underrep/underrep.h"
 
@@ -26,9 +28,26 @@ save_node(const struct bk_tree *t, struct manifest_output *out, const char *key)
 	return (status == BK_ENONODE ? BK_OK : status);
 }
 
-enum bk_status
-cluster_nodes_save(const struct bk_tree *t, struct manifest_output *out)
+/* The record also has the server's own settings, which the cluster's node lacks. */
+static enum bk_status
+save_retention(const struct bk_runtime *s, struct manifest_output *out)
 {
+	char text[BK_DEFAULT_RETENTION_TEXT];
+	struct bk_default_retention d;
+	enum bk_status status = server_retention_read(s, &d);
+	struct bk_bytes data = bk_default_retention_encode(&d, text);
+
+	if (status == BK_OK && data.len > 0)
+		manifest_put(out,
+		    &(struct manifest_record){NODE_RECORD,
+			BK_DEFAULT_RETENTION_PATH, 0, data});
+	return (status);
+}
+
+enum bk_status
+cluster_nodes_save(const struct bk_runtime *s, struct manifest_output *out)
+{
+	const struct bk_tree *t = &s->tree;
 	struct bk_node forced;
 	enum bk_status status = bk_tree_list(t, BK_FORCED_PATH, &forced);
 	char key[64];
@@ -41,6 +60,9 @@ cluster_nodes_save(const struct bk_tree *t, struct manifest_output *out)
 		    &(struct manifest_record){.kind = NODE_RECORD, .key = key});
 	}
 	bk_node_fini(&forced);
+	/* A restore stores the defaults before it admits the writers that need them. */
+	if (status == BK_OK)
+		status = save_retention(s, out);
 	for (size_t i = 0; status == BK_OK && single_nodes[i] != NULL; i++)
 		status = save_node(t, out, single_nodes[i]);
 	return (status);
@@ -58,6 +80,8 @@ cluster_nodes_forced_id(const struct manifest_record *record)
 bool
 cluster_nodes_is_known(const struct manifest_record *record)
 {
+	if (strcmp(record->key, BK_DEFAULT_RETENTION_PATH) == 0)
+		return (manifest_is(record, NODE_RECORD));
 	for (size_t i = 0; single_nodes[i] != NULL; i++)
 		if (strcmp(record->key, single_nodes[i]) == 0)
 			return (manifest_is(record, NODE_RECORD));

@@ -10,6 +10,7 @@
 
 #include "bk-ledger/backup/manifest.h"
 
+#include "connect/runtime.h"
 #include "meta/ledger/tree.h"
 
 #define NODE_RECORD "node"
@@ -18,7 +19,7 @@
 
 /* Save the nodes, blocking. Call this after saving the logs, so that each of their forced
  * deletions is included. */
-enum bk_status cluster_nodes_save(const struct bk_tree *t,
+enum bk_status cluster_nodes_save(const struct bk_runtime *s,
     struct manifest_output *out);
 /* Return whether the record is one that cluster_nodes_save() writes. */
 bool cluster_nodes_is_known(const struct manifest_record *record);

@@ -105,6 +105,10 @@ fill_cluster(struct restore *r)
 		return (directory_fail(&r->dir, EXIT_FAILURE,
 		    "everything else was restored"));
 	}
+	/* No check can foresee every refusal, and repeating the command would not help. */
+	if (r->is_refused && !r->is_resumed && restore_undo(r) == BK_OK)
+		return (directory_fail(&r->dir, r->dir.code,
+		    "the restore was undone, so the cluster accepts writers; remove the cause, run 'bk-ledger compact', and restore again"));
 	if (r->is_superseded)
 		return (status);
 	if (r->dir.code == EX_OK)

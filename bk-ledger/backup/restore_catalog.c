@@ -46,6 +46,8 @@ read_ledger(struct saved_ledger *l)
 		status = check_size(&m);
 	l->is_invalid = status == BK_EBADMETA;
 	l->created_ms = m.has_ctime ? m.ctime_ms : 0;
+	l->ensemble_size = m.ensemble_size;
+	l->write_quorum = m.write_quorum;
 	l->has_entries = !l->is_invalid && m.last_entry >= 0;
 	bk_ledger_meta_fini(&m);
 	return (l->is_invalid ? BK_OK : status);

@@ -15,7 +15,9 @@ struct saved_ledger {
 	int64_t id;
 	const struct manifest_record *record;
 	int64_t created_ms; /* The writer's time of the creation, or 0. */
+	int ensemble_size, write_quorum;
 	bool has_entries;
+	bool is_stored;  /* This run may have stored the ledger's metadata. */
 	bool is_invalid; /* Its metadata is unusable, so it is not restored. */
 	uint64_t file_size;
 	bool is_damaged; /* The file is damaged or missing. */
@@ -48,6 +50,9 @@ struct restore {
 	size_t lowered_ledgers, lowered_logs;
 	char marker[BK_PATH_MAX + 1]; /* The path of the marker. */
 	int32_t marker_version;
+	bool is_resumed; /* An earlier run has set the marker. */
+	bool
+	    is_refused; /* A bookie has refused a ledger, and would do so again. */
 	bool is_superseded;   /* Another run has taken over the marker. */
 	bool has_all_ledgers; /* The marker says that all ledgers are stored. */
 };
@@ -77,17 +82,21 @@ void restore_explain_gaps(const struct restore *r);
 /* Fail if a hub runs, or if the cluster is in use at all (restore_target.c). */
 enum bk_status restore_refuse_hubs(struct restore *r);
 enum bk_status restore_refuse_used(struct restore *r);
+/* Fail if too few bookies are writable, or they lack space (restore_capacity.c). */
+enum bk_status restore_check_capacity(struct restore *r);
 
 /* Set the marker that makes the cluster refuse writers, or take it over from an earlier run
  * (restore_marker.c). */
 enum bk_status restore_begin(struct restore *r);
 enum bk_status restore_mark_ledgers_stored(struct restore *r);
 enum bk_status restore_end(struct restore *r);
+/* Delete the ledgers that this run has stored, and then the marker that it has set. */
+enum bk_status restore_undo(struct restore *r);
 /* Create or replace a node, unless another run has taken over the marker. */
 enum bk_status restore_put(struct restore *r, const char *path,
     struct bk_bytes data);
 
-/* Store the cluster-wide nodes (restore_nodes.c). */
+/* Store the cluster-wide nodes, and print the default retention (restore_nodes.c). */
 enum bk_status restore_nodes(struct restore *r);
 
 /* Store the ledgers that the cluster lacks (restore_ledgers.c). */

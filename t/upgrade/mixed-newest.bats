@@ -244,7 +244,8 @@ old_times_are_exact() {
 	for _ in {1..9}; do old bk-ledger backup --keep 30 saved; done
 	bk-ledger backup saved
 	[ "$(find saved/manifests -type f | wc -l)" -eq 10 ]
-	bk-ledger backup --keep 10 saved
+	echo 'keep-time 30d' >server.conf
+	bk-ledger backup -C server.conf --keep 10 saved
 	old bk-ledger restore -n saved
 	unset BK_CLUSTER
 	old bk-ledger restore saved
@@ -263,6 +264,26 @@ old_times_are_exact() {
 	run -78 old bk-ledger restore --lose-entries saved
 	old bk-ledger restore --from saved/manifests/000001-* saved
 	old bk-read app | cmp - <(seq 100)
+}
+
+@test "a restore is undone if the release's bookie has fenced a deleted ledger" {
+	old start_bookie b1
+	seq 10 >app.log
+	bk-ship -q -E 1 -W 1 -A 1 app app.log
+	mv app.log app.log.1
+	seq 11 20 >app.log
+	bk-ship -q app app.log
+	bk-ledger backup saved
+	bk-ledger delete -y app
+	bk-ledger compact
+	run -77 bk-ledger restore saved
+	[[ $output = *'upgrade the bookie'*'was undone'* ]]
+	prints_nothing bk-ledger list
+	stop b1
+	start_bookie b1
+	bk-ledger compact
+	bk-ledger restore saved
+	bk-read app | cmp - <(seq 20)
 }
 
 @test "the release's reader, hub and bookies use the ledgers that --copies has raised" {

@@ -13,6 +13,7 @@
  * 	corrupt SUFFIX  overwrite the node ROOT + SUFFIX with garbage
  * 	remove SUFFIX   delete the node ROOT + SUFFIX and all nodes below it
  * 	touch SUFFIX    write the node ROOT + SUFFIX again, or create it empty
+ * 	put SUFFIX      create the node ROOT + SUFFIX with a short standard input
  * 	get SUFFIX      print the data of the node ROOT + SUFFIX
  * 	register ID     register a bookie until the process is killed
  * 	follow N        print the bookies as ID:w, ID:r or ID:wr,
@@ -518,6 +519,18 @@ command_touch(const char *argument, int64_t number)
 }
 
 static void
+command_put(const char *argument, int64_t number)
+{
+	char path[BK_PATH_MAX + 1];
+	uint8_t data[4096];
+	size_t len = fread(data, 1, sizeof(data), stdin);
+
+	(void)number;
+	(void)snprintf(path, sizeof(path), "%s%s", tree.root, argument);
+	must(bk_tree_ensure(&tree, path, (struct bk_bytes){data, len}), path);
+}
+
+static void
 command_get(const char *argument, int64_t number)
 {
 	char path[BK_PATH_MAX + 1];
@@ -601,6 +614,7 @@ static const struct {
     {"corrupt", command_corrupt},
     {"remove", command_remove},
     {"touch", command_touch},
+    {"put", command_put},
     {"get", command_get},
     {"register", command_register},
     {"follow", command_follow},

@@ -12,6 +12,23 @@ replace_cluster() {
 	start_bookies "$1"
 }
 
+# mark_interrupted DIR INSTANCE: marks the cluster as a restore of the directory's newest backup
+# does before it stores anything. INSTANCE is the id of the saved cluster.
+mark_interrupted() {
+	local manifests=("$1"/manifests/*)
+	printf '%s %s ledgers' "${manifests[-1]##*/}" "$2" |
+	    tree-check "$BK_CLUSTER" put -bk/restoring
+}
+
+# Succeeds once a restore has taken over that mark.
+is_resumed() {
+	[ "$(tree-check "$BK_CLUSTER" version -bk/restoring)" -gt 0 ]
+}
+
+instance_id() {
+	tree-check "$BK_CLUSTER" get /INSTANCEID
+}
+
 # entries_of [OPTION...] LOG...: prints each entry with its ledger, id and time.
 entries_of() {
 	bk-read -o '%l %e %T %s\n' "$@"

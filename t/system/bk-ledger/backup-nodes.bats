@@ -50,6 +50,7 @@ kinds_in_cluster() {
 	printf 'bk-admitted 1\nkey web7 %s own\n' "$(bk-bookied --keygen key)" >admitted
 	printf 'admitted\t-\t%s\n' "$(base64 -w 0 admitted)" | bk-ledger load
 	bk-ledger check
+	echo 'keep-time 30d' | tree-check "$BK_CLUSTER" put -bk/default-retention
 	bk-ledger backup saved
 	tree-check "$BK_CLUSTER" get -bk/replication-off >end
 	kinds_in_cluster | prints_nothing unlisted

@@ -77,6 +77,7 @@ everything() {
 	replace_cluster 3
 	stop b3
 	run -69 bk-ledger restore saved
+	run -1 tree-check "$BK_CLUSTER" get -bk/restoring
 	start_bookie b3
 	bk-ledger restore saved
 	bk-read --bookie "127.0.0.1:${port[b3]}" app | cmp - <(seq 100)
@@ -179,11 +180,13 @@ refuses_writers() {
 	start_bookies 2
 	seq 20 | bk-add -E 2 -W 2 -A 2 --roll-size 1 app
 	bk-ledger backup saved
+	instance=$(instance_id)
 	replace_cluster 2
+	mark_interrupted saved "$instance"
 	# The first run waits for this bookie.
 	stop b2
 	start first bk-ledger restore saved
-	wait_until 60 tree-check "$BK_CLUSTER" get -bk/restoring
+	wait_until 60 is_resumed
 	suspend_process first
 	start_bookie b2
 	bk-ledger restore saved

@@ -180,11 +180,13 @@ newest_ledger() {
 	bk-ledger backup saved
 	seq 2 | xargs -n 1 bk-add app -m
 	bk-ledger backup saved
+	instance=$(instance_id)
 	replace_cluster 2
 	run -64 with_clock +2d bk-ledger restore saved
+	mark_interrupted saved "$instance"
 	stop b2
 	start_skippable first bk-ledger restore saved
-	wait_until 60 tree-check "$BK_CLUSTER" get -bk/restoring
+	wait_until 60 is_resumed
 	# The bookie returns after the check of the rights, and refuses all entries.
 	suspend_process first
 	echo '* plain read' >peers
