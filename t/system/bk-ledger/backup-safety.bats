@@ -199,9 +199,11 @@ newest_ledger() {
 	run -73 bk-ledger restore --from saved/manifests/000001-* saved
 	run -75 bk-ledger backup other
 	bk-ledger restore saved
-	[ "$(bk-ledger create)" -gt "$(bk-ledger list -o '%l\n' app | tail -n 1)" ]
 	stop b1
 	bk-read app | cmp - <(seq 2)
+	replace_cluster 2
+	bk-ledger restore saved
+	[ "$(bk-ledger create)" -gt "$(bk-ledger list -o '%l\n' app | tail -n 1)" ]
 }
 
 # bats test_tags=quick
