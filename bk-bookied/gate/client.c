@@ -109,12 +109,24 @@ refuse(struct gate_client *c, enum bk_status status, const char *why)
 void
 gate_client_dismiss(struct gate_client *c, enum bk_status status)
 {
-	if (c->gate->is_embedded || !bk_response_lost(status))
+	struct gate *gate = c->gate;
+	bool is_outage = gate->host == 0;
+	const char *why;
+
+	if (gate->is_embedded || c->session == NULL) {
 		send_error(c, BK_ESTORE, bk_status_text(status));
-	else
-		send_error(c, BK_EUNREACHABLE,
-		    "its ZooKeeper server is stopped or has no quorum, or has "
-		    "closed the connection");
+		return;
+	}
+	/* A call may fail before its link has noticed why. */
+	if (*(why = c->session->zk.failure) == '\0')
+		why = bk_status_text(status);
+	if (status != BK_ECANCELED)
+		bk_log_ratelimited(is_outage ? &gate->outage_log :
+					       &gate->link_log,
+		    bk_clock_now(), is_outage ? BK_LOG_INFO : BK_LOG_WARNING,
+		    "the gate cannot serve %s: %s", c->peer.name, why);
+	send_error(c, bk_response_lost(status) ? BK_EUNREACHABLE : BK_ESTORE,
+	    why);
 }
 
 static void

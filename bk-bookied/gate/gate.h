@@ -120,6 +120,8 @@ struct gate {
 	size_t nsessions, nwatches;
 	uint64_t calls, refusals, expiries;
 	struct bk_log_ratelimit refusal_log;
+	/* The failures of links while the gate's own connection works, and while it does not. */
+	struct bk_log_ratelimit link_log, outage_log;
 };
 
 /* Functions in store.c. */

@@ -183,6 +183,8 @@ void bk_zk_stop(struct meta_zk *m);
 /* Begin to connect. Return BK_ESTORE if m->link->via is not connected. */
 enum bk_status bk_zk_link_start(struct meta_zk *m);
 void bk_zk_link_connected(struct meta_zk *m);
+/* Fail the link, because the client has closed its socket with the error `rc`. */
+void bk_zk_link_lost(struct meta_zk *m, int rc);
 /* Call this before m->dup is closed. */
 void bk_zk_link_drop_socket(struct meta_zk *m);
 /* Call this after the client is closed. */

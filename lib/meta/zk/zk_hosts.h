@@ -40,6 +40,9 @@ void bk_zk_hosts_forget(struct bk_zk_hosts *h);
  * probe found to be serving requests. Return its "ADDRESS:PORT", which is valid
  * until the next call, or NULL if no host has an address that the client accepts. */
 const char *bk_zk_hosts_next(struct bk_zk_hosts *h);
+/* Return the server that was chosen last, in the form that the client accepts with
+ * the machine's present addresses. bk_zk_hosts_next() must have succeeded. */
+const char *bk_zk_hosts_current(struct bk_zk_hosts *h);
 /* Record that the connection attempt to the server from bk_zk_hosts_next()
  * failed. `refused` is true if the server ended the attempt, and false if the
  * attempt timed out. */
@@ -61,6 +64,8 @@ struct bk_zk_survey {
 	bool majority_runs;
 	/* Like majority_runs, but a server counts as running until it has been probed. */
 	bool majority_may_run;
+	/* True if a server is serving, or keeps other connections of this machine. */
+	bool serves_others;
 	/* True if a server requires TLS and no server is serving without it. */
 	bool needs_tls;
 	/* How long (ns) a server has refused all our connection attempts

@@ -2,6 +2,7 @@
 #include "env/fiber.h"
 #include "meta/zk/meta_zk.h"
 
+#include <bsd/string.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,19 +11,49 @@
 /* How long the socket of an ended session stays open for the server's response. */
 #define LINGER (500 * BK_MS)
 
+static void
+explain_outage(const struct meta_zk *via, struct bk_zk_link *link)
+{
+	if (bk_zk_hosts_survey(via->hosts).serves_others)
+		bk_zk_hosts_explain(via->hosts, link->failure,
+		    sizeof(link->failure));
+	else
+		(void)strlcpy(link->failure,
+		    "its ZooKeeper server is stopped or has no quorum",
+		    sizeof(link->failure));
+}
+
 enum bk_status
 bk_zk_link_start(struct meta_zk *m)
 {
 	const struct meta_zk *via = (const struct meta_zk *)m->link->via;
 	clientid_t id = {.client_id = (int64_t)m->link->session};
 
-	if (!via->connected)
+	*m->link->failure = '\0';
+	if (!via->connected) {
+		explain_outage(via, m->link);
 		return (BK_ESTORE);
+	}
 	if (via->auth != NULL && (m->auth = strdup(via->auth)) == NULL)
 		return (BK_ENOMEM);
 	memcpy(id.passwd, m->link->password, sizeof(id.passwd));
-	bk_zk_open_client(m, zoo_get_current_server(via->zh), &id);
+	/* The client cannot parse the "[ADDRESS]:PORT" of its own zoo_get_current_server(). */
+	bk_zk_open_client(m, bk_zk_hosts_current(via->hosts), &id);
 	return (BK_OK);
+}
+
+void
+bk_zk_link_lost(struct meta_zk *m, int rc)
+{
+	const struct meta_zk *via = (const struct meta_zk *)m->link->via;
+	bool is_refused =
+	    rc == ZCONNECTIONLOSS && m->session == 0 && via->connected;
+
+	bk_zk_fail(m, rc == ZSESSIONEXPIRED ? BK_ESESSION : BK_ESTORE,
+	    is_refused ?
+		"the server closes new connections; check whether the gate's "
+		"clients reach ZooKeeper's limit, maxClientCnxns" :
+		zerror(rc));
 }
 
 void

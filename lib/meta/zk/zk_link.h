@@ -37,6 +37,8 @@ struct bk_zk_link {
 	int32_t fence_version;
 	/* The link points this at the total path length of its ephemeral nodes. */
 	const size_t *ephemeral_bytes;
+	/* Why the link has failed or could not be opened, or "". */
+	char failure[256];
 };
 
 #endif

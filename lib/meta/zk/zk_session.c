@@ -66,8 +66,7 @@ bk_zk_next_server(struct meta_zk *m, int rc)
 	if (zoo_state(m->zh) == ZOO_CONNECTED_STATE)
 		return;
 	if (m->link != NULL) {
-		bk_zk_fail(m, rc == ZSESSIONEXPIRED ? BK_ESESSION : BK_ESTORE,
-		    zerror(rc));
+		bk_zk_link_lost(m, rc);
 		return;
 	}
 	bk_zk_hosts_failed(m->hosts, rc == ZCONNECTIONLOSS && !m->abandoned);
@@ -306,6 +305,9 @@ bk_zk_fail(struct meta_zk *m, enum bk_status status, const char *reason)
 	m->failed = status;
 	if (reason != m->reason)
 		(void)snprintf(m->reason, sizeof(m->reason), "%s", reason);
+	if (m->link != NULL)
+		(void)snprintf(m->link->failure, sizeof(m->link->failure),
+		    "its connection to ZooKeeper has failed: %.200s", reason);
 	bk_timer_set(m->tick, 0);
 }
 
