@@ -16,6 +16,7 @@
 #ifndef BK_LMDB_STORE_H
 #define BK_LMDB_STORE_H
 
+#include "env/log_ratelimit.h"
 #include "base/status.h"
 
 #include <bsd/sys/queue.h>
@@ -45,6 +46,8 @@ struct bk_lmdb {
 	/* True if the disk is nearly full. The store then refuses new data, to
 	 * leave space for deleting nodes. Protected by the writer lock. */
 	bool is_short;
+	/* Only a holder of the writer lock can fail for lack of space. */
+	struct bk_log_ratelimit full_log;
 	MDB_dbi dbi;
 	/* Excludes the other threads of this process while one thread holds the
 	 * writer lock. The writer lock alone cannot do that, because it is a

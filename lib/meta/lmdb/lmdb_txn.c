@@ -39,11 +39,17 @@ bk_lmdb_fail(struct bk_lmdb_txn *tx, int rc)
 		rc = MDB_CORRUPTED;
 	if (rc == MDB_PANIC)
 		tx->store->panic = true;
-	if (tx->error == 0) {
-		tx->error = rc;
+	if (tx->error != 0)
+		return (bk_lmdb_status(rc));
+	tx->error = rc;
+	/* Programs keep retrying on a full disk, which their logs must not fill further. */
+	if (rc == ENOSPC || rc == EDQUOT)
+		bk_log_ratelimited(&tx->store->full_log, bk_clock_now(),
+		    BK_LOG_WARNING, "metadata store %s: %s", tx->store->dir,
+		    bk_lmdb_strerror(rc));
+	else
 		bk_log(BK_LOG_WARNING, "metadata store %s: %s", tx->store->dir,
 		    bk_lmdb_strerror(rc));
-	}
 	return (bk_lmdb_status(rc));
 }
 

@@ -125,7 +125,8 @@ check_dead_sessions(struct meta_lmdb *m)
 {
 	struct bk_lmdb_txn tx;
 
-	if (bk_lmdb_begin(&tx, m->store, false) != BK_OK)
+	if (bk_clock_now() < m->reap_due ||
+	    bk_lmdb_begin(&tx, m->store, false) != BK_OK)
 		return;
 	if (bk_lmdb_any_dead(&tx))
 		m->reap = true;

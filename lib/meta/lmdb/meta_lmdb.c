@@ -191,6 +191,12 @@ static void
 batch_done(struct meta_lmdb *m)
 {
 	m->working = m->on_worker = false;
+	/* A failed start of a session closes a file, which makes every process look for dead
+	 * sessions. Without this pause, the attempts on a full disk would trigger each other. */
+	if (m->batch.reap && m->batch.status != BK_OK) {
+		m->reap = false;
+		m->reap_due = bk_clock_now() + SESSION_RETRY;
+	}
 	bk_meta_enter(&m->q);
 	report_batch_state(m);
 	if (!m->q.closed)

@@ -46,6 +46,7 @@ struct meta_lmdb {
 	bool had_session;
 	int64_t session_due; /* earliest time to retry starting a session */
 	bool reap;
+	int64_t reap_due; /* earliest time to retry ending dead sessions */
 
 	struct bk_watches watches;
 	/* The sequence number of the last change to the store that this client
