@@ -28,9 +28,17 @@ static struct {
 	/* True if the id of some named log could not be read. An id that is
 	 * missing from this cache may then still belong to a log. */
 	bool unsure;
+	enum bk_status listed; /* The result of listing the logs. */
 	struct chain_name *all;
 	size_t n;
 } names;
+
+/* What has kept a ledger from being recognized as unused. */
+static struct {
+	bool lacks_name;
+	enum bk_status shard_status;
+	int64_t shard;
+} doubts;
 
 static void
 read_names(struct bk_runtime *s)
@@ -39,9 +47,11 @@ read_names(struct bk_runtime *s)
 	enum bk_status status = bk_named_logs_list(&s->client, &list);
 
 	names.read = true;
-	if (status == BK_OK)
-		names.all = calloc(list.nchildren + 1, sizeof(*names.all));
-	else
+	if (status == BK_OK &&
+	    (names.all = calloc(list.nchildren + 1, sizeof(*names.all))) ==
+		NULL)
+		status = BK_ENOMEM;
+	if ((names.listed = status) != BK_OK)
 		(void)bk_runtime_fail(status, "cannot list the named logs");
 	names.unsure = names.all == NULL;
 	for (; names.all != NULL && names.n < list.nchildren; names.n++) {
@@ -73,6 +83,8 @@ ownership_chain_name(struct bk_runtime *s, int64_t chain_id)
 int
 ownership_report_names(int code)
 {
+	if (names.listed != BK_OK)
+		return (bk_status_exit(names.listed));
 	for (size_t i = 0; i < names.n; i++)
 		if (store_error(names.all[i].status, SKIP_FORBIDDEN) != BK_OK)
 			code = bk_runtime_fail(names.all[i].status, "%s",
@@ -83,7 +95,19 @@ ownership_report_names(int code)
 bool
 ownership_chain_is_orphan(struct bk_runtime *s, int64_t chain_id)
 {
-	return (ownership_chain_name(s, chain_id) == NULL && !names.unsure);
+	if (ownership_chain_name(s, chain_id) != NULL)
+		return (false);
+	doubts.lacks_name |= names.unsure;
+	return (!names.unsure);
+}
+
+int
+ownership_report_doubts(int code)
+{
+	if (store_error(doubts.shard_status, SKIP_FORBIDDEN) != BK_OK)
+		code = bk_runtime_fail(doubts.shard_status, "shard %" PRId64,
+		    doubts.shard);
+	return (doubts.lacks_name ? ownership_report_names(code) : code);
 }
 
 /* Cache of the hub shard that was read last. Consecutive ledgers often belong
@@ -119,6 +143,10 @@ ownership_find_shard(struct bk_runtime *s, int64_t ledger_id,
 		return (NULL);
 	read_shard(s, number);
 	in_use = last.status != BK_OK && last.status != BK_ENONODE;
+	if (in_use) {
+		doubts.shard_status = last.status;
+		doubts.shard = number;
+	}
 	for (size_t i = 0; i < last.shard.nledgers; i++)
 		in_use = in_use || last.shard.ledgers[i].ledger_id == ledger_id;
 	(void)snprintf(text, sizeof(text), "shard %" PRId64 " of the hubs",

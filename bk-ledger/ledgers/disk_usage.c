@@ -84,8 +84,8 @@ disk_usage_add(struct disk_usage *u, int64_t ledger_id,
 	}
 }
 
-static bool
-is_silent(enum bk_status status)
+bool
+disk_usage_is_silence(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_ETIMEOUT);
 }
@@ -95,17 +95,17 @@ on_response(void *arg, const struct bk_response *resp)
 {
 	struct disk_share *share = arg;
 	struct disk_usage *u = share->usage;
+	bool has_size = resp->status == BK_OK &&
+	    (resp->present & BK_RESP_TOTAL) != 0 && resp->total_space >= 0;
 
 	share->ticket = 0;
-	share->responded = !is_silent(resp->status);
-	if (bk_status_is_absent(resp->status))
-		share->bytes = 0;
-	else if (resp->status != BK_OK)
-		u->bookies[share->bookie].problem = resp->status;
-	else if ((resp->present & BK_RESP_TOTAL) == 0 || resp->total_space < 0)
-		u->bookies[share->bookie].problem = BK_EBADVERSION;
+	share->responded = !disk_usage_is_silence(resp->status);
+	share->is_reported = bk_status_is_absent(resp->status) || has_size;
+	if (share->is_reported)
+		share->bytes = has_size ? resp->total_space : 0;
 	else
-		share->bytes = resp->total_space;
+		u->bookies[share->bookie].problem =
+		    resp->status != BK_OK ? resp->status : BK_EBADVERSION;
 	u->pending--;
 	bk_event_signal(&u->answered);
 }
@@ -127,7 +127,7 @@ query(struct bk_client *c, struct disk_share *share)
 	 * (BK_EBADVERSION). It would take the query for an ordinary LIST
 	 * request, and waste time listing the ledger's entries. */
 	share->responded = b->problem == BK_EBADVERSION;
-	if (share->responded || is_silent(b->problem))
+	if (share->responded || disk_usage_is_silence(b->problem))
 		return;
 	if ((peer = c->env->ops->peer(c->env, b->id)) != NULL)
 		share->ticket = c->env->ops->send(c->env, peer, &req,

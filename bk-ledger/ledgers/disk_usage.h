@@ -32,8 +32,9 @@ struct disk_share {
 	/* The disk space that the bookie reported, or an estimate if it
 	 * reported none. */
 	int64_t bytes;
-	bool responded;  /* The bookie responded, perhaps without a size. */
-	uint64_t ticket; /* Handle of the pending query, or 0. */
+	bool responded;   /* The bookie responded, perhaps without a size. */
+	bool is_reported; /* `bytes` is not an estimate. */
+	uint64_t ticket;  /* Handle of the pending query, or 0. */
 };
 
 /* The disk usage of a set of ledgers. Zero the struct to initialize it. */
@@ -55,6 +56,8 @@ void disk_usage_add(struct disk_usage *u, int64_t ledger_id,
  * results in u->shares[i].bytes. Return BK_OK, BK_ENOMEM or BK_ECANCELED. */
 enum bk_status disk_usage_measure(struct disk_usage *u, struct bk_runtime *s);
 void disk_usage_fini(struct disk_usage *u);
+/* Return whether a bookie's problem is that it has not responded. */
+bool disk_usage_is_silence(enum bk_status problem);
 
 /* Estimate how many uncompressed bytes each bookie stores for the fragment with
  * this index. */

@@ -53,12 +53,14 @@ struct usage {
 	const char *name; /* NULL for ledgers outside any named log. */
 	struct ledger_size size;
 	int64_t disk, ledgers;
-	int copies;
+	int copies, ensemble;
 	enum bk_status damage; /* Why its last entry is unreadable, or BK_OK. */
 };
 
 struct usage_list {
 	struct bk_runtime *s;
+	const char
+	    *name; /* The log that is being read, or NULL for all ledgers. */
 	struct usage *all;
 	size_t n;
 	bool failed, has_open;
@@ -72,7 +74,8 @@ struct usage_list {
 static void
 add_usage(struct usage_list *sh, int64_t chain, struct usage one)
 {
-	if (chain >= 0)
+	one.name = sh->name;
+	if (one.name == NULL && chain >= 0)
 		one.name = ownership_chain_name(sh->s, chain);
 	if (sh->failed || BK_ARRAY_GROW(sh->all, sh->n) != 0) {
 		sh->failed = true;
@@ -94,7 +97,8 @@ add_ledger(void *arg, int64_t id, const struct bk_ledger_meta *m)
 	add_usage(sh, bk_ledger_chain_id(m),
 	    (struct usage){.size = ledger_size_of(id, m),
 		.ledgers = 1,
-		.copies = m->write_quorum});
+		.copies = m->write_quorum,
+		.ensemble = m->ensemble_size});
 }
 
 /* The functions below count the ledgers of named logs in groups. They report no errors,
@@ -201,7 +205,8 @@ add_logs(struct usage_list *sh, const char *name, int64_t *ids, size_t *n)
 	    (w.is_counted = calloc(*n, sizeof(*w.is_counted))) != NULL) {
 		qsort(ids, *n, sizeof(*ids), ledger_id_compare);
 		/* The first call reads the names, which must not happen concurrently. */
-		(void)ownership_chain_name(sh->s, 0);
+		if (name == NULL)
+			(void)ownership_chain_name(sh->s, 0);
 		(void)bk_fiber_each(sh->s->env, nlogs, LOGS_WIDTH, add_log, &w);
 		*n = 0;
 		for (size_t i = 0; i < w.n; i++)
@@ -238,11 +243,13 @@ measure_all_open(struct usage_list *sh)
 
 	start_local_bookies(sh->s);
 	status = bk_fiber_each(sh->s->env, sh->n, WIDTH, measure_open, sh);
-	if (sh->unmeasured > 0)
-		bk_log(BK_LOG_WARNING,
-		    "the sizes omit %zu open ledger(s) that cannot be read: %s",
-		    sh->unmeasured, bk_status_text(sh->why));
-	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "ledgers"));
+	if (status != BK_OK)
+		return (bk_runtime_fail(status, "ledgers"));
+	if (sh->unmeasured == 0)
+		return (EX_OK);
+	return (bk_runtime_fail(sh->why,
+	    "the sizes omit %zu open ledger(s) that cannot be read",
+	    sh->unmeasured));
 }
 
 /* Name each ledger whose size is left out because of a fault of its own, and return an
@@ -316,7 +323,7 @@ gather(struct usage_list *sh, const char *name, bool is_matched)
 	size_t n;
 	int code;
 
-	if (name != NULL)
+	if ((sh->name = name) != NULL)
 		status = named_log_ledger_ids(sh->s, name, &ids, &n);
 	else
 		status = ledger_list_all(sh->s, &ids, &n);
@@ -333,27 +340,49 @@ gather(struct usage_list *sh, const char *name, bool is_matched)
 	return (sh->failed ? bk_runtime_fail(BK_ENOMEM, "ledgers") : code);
 }
 
+/* Only an open ledger's last entry tells how much a bookie that has not reported stores. */
+static void
+add_share(struct usage *ledger, const struct disk_share *share)
+{
+	bk_add_saturated(&ledger->disk,
+	    ledger->size.is_open && !share->is_reported ?
+		ledger->size.length / ledger->ensemble * ledger->copies :
+		share->bytes);
+}
+
+/* Name a bookie whose disk use is estimated, and return an exit status. A bookie may be
+ * down or Apache's, but a refusal or a failure of the query is an error. */
+static int
+report_estimate(const struct disk_bookie *b)
+{
+	bool is_expected =
+	    b->problem == BK_EBADVERSION || disk_usage_is_silence(b->problem);
+
+	bk_log(is_expected ? BK_LOG_WARNING : BK_LOG_ERROR,
+	    "bookie %s: did not report its disk use, so the uncompressed size of its "
+	    "ledgers is used as an estimate: %s",
+	    b->id, bk_status_text(b->problem));
+	return (is_expected ? EX_OK : bk_status_exit(b->problem));
+}
+
 /* Fill in the disk space of each ledger, and return an exit status. */
 static int
 measure(struct usage_list *sh)
 {
 	struct disk_usage *u = &sh->disk;
 	enum bk_status status = disk_usage_measure(u, sh->s);
+	int code = EX_OK, one;
 
 	if (status != BK_OK)
 		return (bk_runtime_fail(status,
 		    "cannot measure the disk use of the ledgers"));
 	for (size_t i = 0; i < u->nshares; i++)
-		sh->all[u->shares[i].tag].disk += u->shares[i].bytes;
+		add_share(&sh->all[u->shares[i].tag], &u->shares[i]);
 	for (size_t i = 0; i < u->nbookies; i++)
-		if (u->bookies[i].problem != BK_OK)
-			bk_log(BK_LOG_WARNING,
-			    "bookie %s: did not report its disk use, so the "
-			    "uncompressed size of its closed ledgers is used "
-			    "as an estimate: %s",
-			    u->bookies[i].id,
-			    bk_status_text(u->bookies[i].problem));
-	return (EX_OK);
+		if (u->bookies[i].problem != BK_OK &&
+		    (one = report_estimate(&u->bookies[i])) != EX_OK)
+			code = one;
+	return (code);
 }
 
 /* Exit with a usage error if the format has a token that needs --disk.

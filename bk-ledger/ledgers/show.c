@@ -266,18 +266,21 @@ show_ledger(struct bk_runtime *s, int64_t id)
 	enum bk_status status;
 	const char *name;
 	int32_t version;
+	int code = EX_OK;
 
 	if ((status = ledger_read(s, id, &m, &version)) != BK_OK)
 		return (bk_runtime_fail(status, "ledger %lld", (long long)id));
 	name = bk_ledger_chain_id(&m) < 0 ?
 	    NULL :
 	    ownership_chain_name(s, bk_ledger_chain_id(&m));
+	if (name == NULL && bk_ledger_chain_id(&m) >= 0)
+		code = ownership_report_names(code);
 	if (opt.json)
 		json_ledger(id, &m, version, name);
 	else
 		print_ledger(id, &m, version, name);
 	bk_ledger_meta_fini(&m);
-	return (EX_OK);
+	return (code);
 }
 
 static void

@@ -32,6 +32,8 @@ struct bk_hub_list {
 	/* True if the list of hubs has changed since on_changed was last
 	 * called. */
 	bool changed;
+	/* Why a hub that still exists was left out, or BK_OK. */
+	enum bk_status omission;
 	bk_done_cb *on_ready;
 	void (*on_changed)(void *arg);
 	void *arg;
@@ -90,13 +92,14 @@ add(struct bk_hub_list *l, const struct bk_hub_info *info)
 	size_t at = lower_bound(l, info->id);
 	struct bk_hub_info *h;
 
-	if (bk_hub_list_find(l, info->id) != NULL ||
-	    BK_ARRAY_GROW(l->hubs, l->n) != 0)
-		/* Out of memory: leave this hub out. Its node is read again
-		 * when the list of hubs next changes. */
+	if (bk_hub_list_find(l, info->id) != NULL)
 		return;
-	if ((h = malloc(sizeof(*h))) == NULL)
+	if (BK_ARRAY_GROW(l->hubs, l->n) != 0 ||
+	    (h = malloc(sizeof(*h))) == NULL) {
+		/* The hub's node is read again when the list of hubs next changes. */
+		l->omission = BK_ENOMEM;
 		return;
+	}
 	*h = *info;
 	memmove(&l->hubs[at + 1], &l->hubs[at],
 	    (l->n - at) * sizeof(struct bk_hub_info *));
@@ -121,6 +124,8 @@ read_hub(void *arg, size_t i)
 	if (status == BK_OK && bk_hub_info_decode(node.data, &info) == BK_OK &&
 	    strcmp(info.id, l->added[i]) == 0)
 		add(l, &info);
+	if (status != BK_OK && status != BK_ENONODE && status != BK_EACCESS)
+		l->omission = status;
 	bk_node_fini(&node);
 	return (status == BK_ECANCELED ? status : BK_OK);
 }
@@ -230,6 +235,8 @@ bk_hub_list_open(const struct bk_tree *t, struct bk_hub_list **list)
 	if (*list == NULL)
 		return (BK_ENOMEM);
 	status = bk_event_wait(t->meta->env, &listed, BK_FOREVER);
+	if (status == BK_OK)
+		status = (*list)->omission;
 	if (status != BK_OK) {
 		bk_hub_list_free(*list);
 		*list = NULL;

@@ -171,8 +171,10 @@ edit_pages() {
 	for place in 'bkchain 1' names/kept; do
 		cp whole "$dir/cluster/data.mdb"
 		damage_store "$place" "${place/k/q}"
-		run -0 --separate-stderr bk-ledger list --orphans
+		run --separate-stderr bk-ledger list --orphans
 		[ -z "$output" ]
+		# Without the log's id, any ledger may be an orphan, so the list is incomplete.
+		[ "$status" = "$([ "$place" = names/kept ] && echo 76 || echo 0)" ]
 		run -77 bk-ledger delete -y "$id"
 	done
 }
