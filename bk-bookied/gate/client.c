@@ -291,6 +291,8 @@ on_report(void *arg, struct bk_gate_frame *report)
 
 	c->report = NULL;
 	report->servers = c->gate->options->servers;
+	if (c->gate->is_embedded)
+		report->disk = bk_store_disk_measure(c->gate->store->dir);
 	gate_client_send(c, report);
 	gate_client_close(c);
 }

@@ -12,6 +12,8 @@
 #include "bk-ledger/common/dead_shippers.h"
 #include "bk-ledger/common/last_backup.h"
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/single_server.h"
+#include "bk-ledger/common/store_error.h"
 #include "bk-ledger/common/zookeeper_servers.h"
 
 #include "config/opt/common.h"
@@ -38,6 +40,7 @@ struct cluster {
 	struct bookie_list bookies;
 	struct shipper_list shippers;
 	struct zookeeper_servers zookeeper;
+	struct single_server single;
 	size_t ledgers, marked;
 	int needed; /* The number of bookies, or 0 if it is unknown. */
 	struct last_backup backup;
@@ -121,12 +124,36 @@ put_shippers(struct bk_metrics *m, const struct shipper_list *l)
 }
 
 static void
-put_zookeeper(struct bk_metrics *m, const struct zookeeper_servers *l)
+put_gates(struct bk_metrics *m, const struct cluster *c)
 {
+	const struct zookeeper_servers *l = &c->zookeeper;
+
 	bk_metrics_labeled_gauge(m, "gate_up", "1 if the gate responds.");
 	for (size_t i = 0; l->gates != NULL && i < l->n; i++)
 		bk_metrics_sample(m, "server", l->gates[i].name,
 		    l->gates[i].condition != GATE_DOWN);
+	if (c->single.gate != SINGLE_NO_GATE &&
+	    c->single.gate != SINGLE_GATE_HIDDEN)
+		bk_metrics_sample(m, "server", c->single.address,
+		    c->single.gate == SINGLE_GATE_UP);
+}
+
+static void
+put_store_disk(struct bk_metrics *m, struct bk_store_disk disk)
+{
+	if (disk.size == 0)
+		return;
+	bk_metrics_gauge(m, "store_free_bytes",
+	    "Usable free space on the disk of the embedded metadata store.",
+	    disk.free);
+	bk_metrics_gauge(m, "store_nearly_full",
+	    "1 if the disk of the embedded metadata store is nearly full.",
+	    bk_store_disk_is_nearly_full(disk));
+}
+
+static void
+put_zookeeper(struct bk_metrics *m, const struct zookeeper_servers *l)
+{
 	bk_metrics_labeled_gauge(m, "zookeeper_up",
 	    "1 if the ZooKeeper server serves requests.");
 	for (size_t i = 0; i < l->n; i++)
@@ -161,6 +188,8 @@ put_metrics(void *arg, struct bk_metrics *m)
 		    "Largest ensemble size in use.", (uint64_t)c->needed);
 	put_speed(m, l);
 	put_shippers(m, &c->shippers);
+	put_gates(m, c);
+	put_store_disk(m, c->single.disk);
 	put_zookeeper(m, &c->zookeeper);
 	if (c->backup.good_ms != LAST_BACKUP_NONE)
 		bk_metrics_gauge(m, "last_backup_timestamp_seconds",
@@ -191,9 +220,9 @@ discount_index(void *arg, struct bk_visit *v)
 	return (bk_response_lost(v->status) ? v->status : BK_OK);
 }
 
-/* Return 0 after a failure, which must not suppress the other metrics. */
-static int
-count_needed(struct bk_runtime *s, int64_t newest)
+/* Only a failure of the store itself may suppress the other metrics. */
+static enum bk_status
+count_needed(struct bk_runtime *s, int64_t newest, int *needed)
 {
 	struct ensemble_need need;
 	enum bk_status status =
@@ -201,7 +230,11 @@ count_needed(struct bk_runtime *s, int64_t newest)
 
 	if (status == BK_OK)
 		status = ensemble_need_complete(s, newest, &need);
-	return (status == BK_OK ? need.size : 0);
+	*needed = status == BK_OK ? need.size : 0;
+	return (status == BK_ETIMEOUT ?
+		BK_OK :
+		store_error(status,
+		    SKIP_FORBIDDEN | SKIP_CORRUPT | SKIP_NEWER));
 }
 
 static enum bk_status
@@ -226,13 +259,16 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 		status =
 		    zookeeper_servers_probe(s, ZOOKEEPER_QUICK, &c.zookeeper);
 	if (status == BK_OK)
+		status = single_server_probe(s, &c.single);
+	if (status == BK_OK)
 		status = last_backup_read(&s->tree, &c.backup);
 	if (status == BK_OK &&
 	    (status = ledger_list_all(s, &ids, &c.ledgers)) == BK_OK) {
-		c.needed =
-		    count_needed(s, c.ledgers > 0 ? ids[c.ledgers - 1] : -1);
+		status = count_needed(s,
+		    c.ledgers > 0 ? ids[c.ledgers - 1] : -1, &c.needed);
 		free(ids);
-		if (bk_metrics_text(put_metrics, &c, out) == -1)
+		if (status == BK_OK &&
+		    bk_metrics_text(put_metrics, &c, out) == -1)
 			status = BK_ENOMEM;
 	}
 	zookeeper_servers_fini(&c.zookeeper);

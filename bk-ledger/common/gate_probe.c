@@ -33,6 +33,8 @@ on_dialed(void *arg, int error)
 {
 	struct probe *p = arg;
 
+	if (error != 0 && error != ETIMEDOUT)
+		p->gate->contact = GATE_UNREACHABLE;
 	if (error != 0)
 		(void)strlcpy(p->gate->why, bk_dial_strerror(error),
 		    sizeof(p->gate->why));
@@ -49,12 +51,14 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	    bk_gate_decode((struct bk_bytes){payload, len}, &f) == BK_OK &&
 	    (f.type == BK_GATE_REPORT || f.type == BK_GATE_ERROR);
 
+	g->contact = GATE_RESPONDED;
 	(void)strlcpy(g->why, is_valid ? f.why : "invalid response",
 	    sizeof(g->why));
 	if (is_valid && f.type == BK_GATE_REPORT) {
 		g->condition = GATE_REPORTS;
 		g->store = f.store;
 		g->digests = f.digests;
+		g->disk = f.disk;
 		if (strlen(f.servers) < sizeof(g->servers))
 			(void)strlcpy(g->servers, f.servers,
 			    sizeof(g->servers));
@@ -72,7 +76,8 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct probe *p = arg;
 	struct gate_state *g = p->gate;
 
-	(void)why;
+	if (why == BK_CONN_REFUSED)
+		g->contact = GATE_RESPONDED;
 	if (g->condition == GATE_DOWN && *g->why == '\0')
 		(void)strlcpy(g->why, what, sizeof(g->why));
 	bk_event_signal(&p->step);

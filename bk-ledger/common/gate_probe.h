@@ -11,11 +11,14 @@ struct gate_state {
 		GATE_DENIES, /* The gate works, but this key may not monitor it. */
 		GATE_REPORTS,
 	} condition;
+	/* How far the probe got. Any response counts, even one that refuses this key. */
+	enum { GATE_SILENT, GATE_UNREACHABLE, GATE_RESPONDED } contact;
 	/* Why there is no report, or why the gate's ZooKeeper fails. */
 	char why[280];
 	/* The contents of the report. */
 	enum bk_gate_store store;
 	struct bk_zk_digests digests;
+	struct bk_store_disk disk;
 	char servers[1024];
 };
 

@@ -1,8 +1,6 @@
 /* gate_check.c - checks the gates through which other machines reach the metadata. */
 #include "bk-ledger/status/checks.h"
 
-#include "meta/gate/gate_presence.h"
-
 void
 fix_gate(struct health *h)
 {
@@ -55,26 +53,39 @@ report_gates(struct health *h, const struct zookeeper_servers *servers)
 	}
 }
 
+static void
+report_down(struct health *h, const char *summary)
+{
+	health_summary(h, HEALTH_GATE, "%s", summary);
+	health_problem(h, HEALTH_GATE,
+	    "the gate is down, so other machines cannot use the cluster");
+	fix_gate(h);
+}
+
 enum bk_status
 check_gate(struct survey *v)
 {
-	const struct bk_meta *meta = v->runtime->meta;
-	enum bk_gate_presence presence = BK_GATE_NONE;
-	char address[300];
+	const struct single_server *server = &v->server;
+	struct health *h = v->health;
+	enum bk_status status = single_server_probe(v->runtime, &v->server);
 
-	if (meta->serves_embedded)
-		health_summary(v->health, HEALTH_GATE, "serves this program");
-	else if (meta->dir != NULL)
-		presence =
-		    bk_gate_presence_find(meta->dir, address, sizeof(address));
-	if (presence == BK_GATE_RUNNING) {
-		health_summary(v->health, HEALTH_GATE, "running at %s",
-		    address);
-	} else if (presence == BK_GATE_STOPPED) {
-		health_summary(v->health, HEALTH_GATE, "not running");
-		health_problem(v->health, HEALTH_GATE,
-		    "the gate is down, so other machines cannot use the cluster");
-		fix_gate(v->health);
-	}
+	/* A busy gate can miss one request. */
+	if (status == BK_OK && server->gate == SINGLE_GATE_HUNG)
+		status = single_server_probe(v->runtime, &v->server);
+	if (status != BK_OK)
+		return (status);
+	if (v->runtime->meta->serves_embedded)
+		health_summary(h, HEALTH_GATE, "serves this program");
+	else if (server->gate == SINGLE_GATE_UP)
+		health_summary(h, HEALTH_GATE, "running at %s",
+		    server->address);
+	else if (server->gate == SINGLE_GATE_HIDDEN)
+		health_unknown(h, HEALTH_GATE,
+		    "running at %s, but not reachable from here: %s",
+		    server->address, server->why);
+	else if (server->gate == SINGLE_GATE_HUNG)
+		report_down(h, "running, but does not respond");
+	else if (server->gate == SINGLE_GATE_STOPPED)
+		report_down(h, "not running");
 	return (BK_OK);
 }

@@ -2,6 +2,7 @@
 #include "meta/gate/gate_presence.h"
 
 #include "base/file/shared_dir.h"
+#include "base/log/log.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -34,9 +35,11 @@ bk_gate_presence_lock(const char *dir, const char *address)
 	bk_dir_owner_end(&st);
 	if (fd != -1 && fcntl(fd, F_OFD_SETLK, &lock) == 0) {
 		bk_shared_dir_grant(&st, fd);
-		/* The address is only for display, so a full disk is no error. */
-		if (ftruncate(fd, 0) == 0)
-			(void)dprintf(fd, "%s\n", address);
+		/* A gate must start on a full disk, where only overwriting can succeed. */
+		if (dprintf(fd, "%s\n", address) <= 0 ||
+		    ftruncate(fd, (off_t)strlen(address) + 1) == -1)
+			bk_log(BK_LOG_WARNING, "%s/" BK_GATE_FILE ": %s", dir,
+			    strerror(errno));
 		return (fd);
 	}
 	if (fd != -1) {

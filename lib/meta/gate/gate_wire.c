@@ -9,7 +9,7 @@ enum { IS_LEADER = 1, IS_FOLLOWER = 2, IS_STANDALONE = 4 };
 enum { KNOWS_DIGESTS = 8, IS_MISMATCHED = 16, KNOWS_LEARNERS = 32 };
 /* The smallest encoded sizes of a text and of an operation of a multi. */
 enum { TEXT_MIN = 1, OP_MIN = 11 };
-/* The length of the two optional sizes at the end of a REPORT. */
+/* The length of each optional pair of sizes at the end of a REPORT. */
 enum { REPORT_SIZES = 16 };
 
 /* The calls that a gate serves. The index is the number on the wire. */
@@ -146,6 +146,10 @@ put_report(struct writer *w, const struct bk_gate_frame *f)
 	put_number(w, d->session, 8);
 	put_number(w, d->data_bytes, 8);
 	put_number(w, d->heap_bytes, 8);
+	if (f->disk.size > 0) {
+		put_number(w, f->disk.free, 8);
+		put_number(w, f->disk.size, 8);
+	}
 }
 
 int
@@ -378,6 +382,10 @@ get_report(struct bk_cursor *c, struct bk_gate_frame *f)
 	if (bk_cursor_left(c) >= REPORT_SIZES) {
 		d->data_bytes = bk_cursor_u64(c);
 		d->heap_bytes = bk_cursor_u64(c);
+	}
+	if (bk_cursor_left(c) >= REPORT_SIZES) {
+		f->disk.free = bk_cursor_u64(c);
+		f->disk.size = bk_cursor_u64(c);
 	}
 }
 

@@ -5,6 +5,7 @@
 #ifndef BK_GATE_WIRE_H
 #define BK_GATE_WIRE_H
 
+#include "meta/lmdb/lmdb_disk.h"
 #include "meta/store/meta_call.h"
 #include "meta/store/watch_table.h"
 #include "meta/zk/zk_probe.h"
@@ -65,6 +66,7 @@ struct bk_gate_frame {
 	/* REPORT. A PROBE has only `digests.wants_session`. */
 	enum bk_gate_store store;
 	struct bk_zk_digests digests;
+	struct bk_store_disk disk; /* That of an embedded store. */
 	/* CALL. A decoded call is valid, and has bk_gate_wants_watch() as its watch
 	 * if it sets one. */
 	struct bk_meta_call *call;

@@ -426,6 +426,19 @@ run_cron_job() {
 	fires BookieOutOfTouch ClusterMetricsMissing
 }
 
+# bats test_tags=store:local
+@test "a single server's dead gate and nearly full disk fire their alerts" {
+	new_gated_cluster
+	collector c1
+	silent GateDown StoreDiskFills
+	stop gate KILL
+	fires GateDown
+	stop c1
+	FREE_KIB=1000 LD_PRELOAD=$build/t/preload/free_space.so start_gate
+	BK_CLUSTER=bk://$gates collector c1
+	fires StoreDiskFills
+}
+
 # bats test_tags=store:zk
 @test "a dead gate fires its own alert, and not that of its ZooKeeper" {
 	start_zookeeper
