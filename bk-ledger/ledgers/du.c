@@ -59,8 +59,8 @@ struct usage {
 
 struct usage_list {
 	struct bk_runtime *s;
-	const char
-	    *name; /* The log that is being read, or NULL for all ledgers. */
+	/* The log that is being read, or NULL for all ledgers. */
+	const char *name;
 	struct usage *all;
 	size_t n;
 	bool failed, has_open;

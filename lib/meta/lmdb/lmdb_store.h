@@ -16,8 +16,8 @@
 #ifndef BK_LMDB_STORE_H
 #define BK_LMDB_STORE_H
 
-#include "env/log_ratelimit.h"
 #include "base/status.h"
+#include "env/log_ratelimit.h"
 
 #include <bsd/sys/queue.h>
 #include <lmdb.h>

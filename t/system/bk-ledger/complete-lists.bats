@@ -63,6 +63,7 @@ metric_names() (
 	is_complete_or_fails metric_names
 }
 
+# bats test_tags=quick
 @test "du fails if it cannot measure an open ledger" {
 	new_gated_cluster 2
 	list_machine watcher monitor

@@ -28,6 +28,7 @@ with_free() {
 	FREE_KIB=$1 LD_PRELOAD=$build/t/preload/free_space.so "${@:2}"
 }
 
+# bats test_tags=quick
 @test "a hung or dead gate is down, until it is retired" {
 	new_gated_cluster 2
 	list_machine watcher monitor
@@ -91,6 +92,7 @@ failed_commits() {
 
 # A process without a session tries to start one, and to end the dead one, each second. Other
 # retries add a few attempts. A slow machine makes fewer, so the bound needs no speed.
+# bats test_tags=quick
 @test "programs do not make each other retry on a full disk" {
 	local name began
 	new_cluster
