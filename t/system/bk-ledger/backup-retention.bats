@@ -67,6 +67,7 @@ new_logs_get() {
 	new_logs_get '5242880 0'
 }
 
+# bats test_tags=quick
 @test "a backup records the server's defaults, and not those of its user" {
 	mkdir -p "$XDG_CONFIG_HOME/bk"
 	grep -v keep- server.conf >"$XDG_CONFIG_HOME/bk/config"

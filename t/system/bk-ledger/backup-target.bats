@@ -37,6 +37,7 @@ accepts_writers() {
 	bk-ledger check --deep
 }
 
+# bats test_tags=quick
 @test "a restore changes nothing if a bookie that it needs is read-only" {
 	new_cluster
 	start_bookies 2
@@ -71,6 +72,7 @@ accepts_writers() {
 	bk-read --raw app | cmp - data
 }
 
+# bats test_tags=quick
 @test "a restore is undone if a bookie knows a ledger by another password" {
 	single_copy_cluster
 	echo 1 | bk-add "$(bk-ledger create --id 777)"
