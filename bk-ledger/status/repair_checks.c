@@ -18,6 +18,7 @@
 #include "bk-ledger/common/bookie/bookie_speed.h"
 #include "bk-ledger/common/bookie/repair_state.h"
 #include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/readable.h"
 #include "bk-ledger/repair/check/check_queue.h"
 #include "bk-ledger/repair/check/exposure.h"
 #include "bk-ledger/status/few_copies.h"
@@ -44,11 +45,13 @@
 #define RESUME_MS 60000
 
 /* The result of checking the replicas of one ledger. A word index is EXPENDABLE
- * whatever its state, because no search depends on it. */
+ * whatever its state, because no search depends on it. A hub's ledger is BARRED if this
+ * program's key may not read it. */
 enum verdict {
 	UNCHECKED,
 	INTACT,
 	EXPENDABLE,
+	BARRED,
 	UNDER_REPLICATED,
 	NO_COPY,
 	CORRUPT_METADATA
@@ -83,8 +86,12 @@ judge(const struct check_result *c)
 }
 
 static enum verdict
-judge_result(enum bk_status status, const struct check_result *c)
+judge_result(struct bk_runtime *s, enum bk_status status,
+    const struct check_result *c)
 {
+	if (status == BK_OK && c->refusal.status == BK_EACCESS &&
+	    readable_is_barred(s, &c->meta))
+		return (BARRED);
 	if (status == BK_OK)
 		return (
 		    bk_index_chain_id(&c->meta) >= 0 ? EXPENDABLE : judge(c));
@@ -147,15 +154,15 @@ check_ledgers(const struct survey *v, enum verdict *verdicts,
 		enum bk_status status = check_queue_take(&q,
 		    is_limited ? deadline - bk_now(env) : BK_FOREVER, &c);
 
-		verdicts[at] = judge_result(status, c);
+		verdicts[at] = judge_result(v->runtime, status, c);
 		lacks_right |= is_gated && status == BK_OK &&
-		    c->refusal.status == BK_EACCESS;
+		    c->refusal.status == BK_EACCESS && verdicts[at] != BARRED;
 		if (verdicts[at] == UNCHECKED && !is_only_slow(status, c))
 			failed = true;
 		else if (verdicts[at] == UNCHECKED && !is_limited)
 			deadline = bk_now(env) + CHECK_TIMEOUT;
-		is_limited |=
-		    verdicts[at] != INTACT && verdicts[at] != EXPENDABLE;
+		is_limited |= verdicts[at] != INTACT &&
+		    verdicts[at] != EXPENDABLE && verdicts[at] != BARRED;
 		if (verdicts[at] == UNDER_REPLICATED)
 			repair_causes_add(causes, v->ledgers[at], c);
 		if (verdicts[at] == NO_COPY)
@@ -185,6 +192,7 @@ add_marks(const struct survey *v, enum verdict *verdicts)
 
 		if (found != NULL &&
 		    (verdicts[found - v->ledgers] == UNCHECKED ||
+			verdicts[found - v->ledgers] == BARRED ||
 			verdicts[found - v->ledgers] == INTACT))
 			verdicts[found - v->ledgers] = UNDER_REPLICATED;
 	}
@@ -219,6 +227,7 @@ check_replicas(struct survey *v)
 	struct health *h = v->health;
 	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
 	size_t checked = 0, n = 0, lost = 0, exposed[EXPOSURE_NONE + 1] = {0};
+	size_t total = 0;
 	struct few_copies few = {.survey = v};
 	struct lost_ledgers named = {.survey = v};
 	struct repair_causes causes;
@@ -233,6 +242,9 @@ check_replicas(struct survey *v)
 	repair_causes_fini(&causes);
 	status = add_marks(v, verdicts);
 	for (size_t i = 0; i < v->nledgers; i++) {
+		if (verdicts[i] == BARRED)
+			continue;
+		total++;
 		lost += verdicts[i] == NO_COPY;
 		n += verdicts[i] == UNDER_REPLICATED || verdicts[i] == NO_COPY;
 		checked +=
@@ -246,13 +258,17 @@ check_replicas(struct survey *v)
 		few_copies_fini(&few);
 		return (status);
 	}
-	if (checked == v->nledgers)
+	if (checked == total)
 		health_summary(h, HEALTH_REPLICAS,
-		    "%zu of %zu ledger(s) under-replicated", n, v->nledgers);
+		    "%zu of %zu ledger(s) under-replicated", n, total);
 	else
 		health_unknown(h, HEALTH_REPLICAS,
 		    "only %zu of %zu ledger(s) checked; run 'bk-ledger check'",
-		    checked, v->nledgers);
+		    checked, total);
+	if (total < v->nledgers)
+		health_note(h, HEALTH_REPLICAS,
+		    "; skipped %zu hub ledger(s) that this key may not read",
+		    v->nledgers - total);
 	health_number(h, HEALTH_REPLICAS, "ledgers", (int64_t)v->nledgers);
 	health_number(h, HEALTH_REPLICAS, "checked", (int64_t)checked);
 	health_number(h, HEALTH_REPLICAS, "underreplicated", (int64_t)n);
@@ -268,12 +284,11 @@ check_replicas(struct survey *v)
 		    "prints the remedy for each ledger");
 	}
 	if (n > lost)
-		repair_causes_report(&causes, n - lost, checked < v->nledgers);
-	if (failed && checked < v->nledgers && !health_has_problem(h) &&
+		repair_causes_report(&causes, n - lost, checked < total);
+	if (failed && checked < total && !health_has_problem(h) &&
 	    v->need.corrupt[0] == '\0') {
 		health_problem(h, HEALTH_REPLICAS,
-		    "%zu ledger(s) could not be checked",
-		    v->nledgers - checked);
+		    "%zu ledger(s) could not be checked", total - checked);
 		health_fix_ledger(h, "check", NULL, "prints the cause");
 	}
 	return (BK_OK);

@@ -130,4 +130,7 @@ with_queue() {
 	on web bk-ledger list -o '%l\n' | grep -x "$queue"
 	run on web bk-ledger status
 	[[ $output != *denied* ]]
+	admit_machine watcher read monitor
+	run on watcher bk-ledger status
+	[[ $output = *$'replicas\tok\t0 of 1 ledger(s) under-replicated; skipped '[1-9]* ]]
 }
