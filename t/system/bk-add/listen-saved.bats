@@ -331,6 +331,7 @@ print(s.recv(100).decode())"
 	holds line
 }
 
+# bats test_tags=quick
 @test "saved lines are replayed after a drop-in has added a state directory" {
 	echo line >input
 	STATE_DIRECTORY=$dir/bk-listen save input
