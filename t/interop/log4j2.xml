@@ -2,7 +2,7 @@
 <Configuration status="error">
   <Appenders>
     <Console name="log" target="SYSTEM_ERR">
-      <PatternLayout pattern="%d{HH:mm:ss.SSS} %-5level %c{1} - %msg%n%ex{8}"/>
+      <PatternLayout pattern="%d{HH:mm:ss.SSS} %-5level %c{1} - %msg%notEmpty{ %X}%n%ex{8}"/>
     </Console>
   </Appenders>
   <Loggers>

@@ -83,7 +83,7 @@ public final class Shell {
         context.updateLoggers();
     }
 
-    /** A log appender that prints each message as a line. */
+    /** A log appender that prints each message as a line, with " NAME: VALUE" attributes. */
     private static final class Collector extends AbstractAppender {
         private final PrintStream out;
 
@@ -95,7 +95,9 @@ public final class Shell {
 
         @Override
         public void append(LogEvent event) {
-            out.println(event.getMessage().getFormattedMessage());
+            out.print(event.getMessage().getFormattedMessage());
+            event.getContextData().forEach((name, value) -> out.print(" " + name + ": " + value));
+            out.println();
         }
     }
 }

@@ -67,9 +67,9 @@ public class ShellTest {
 
     @Test
     public void ledgersAreListedWithTheirMetadata() throws Exception {
-        assertContains(shell.run("listledgers"), "ledgerID: " + ledger);
+        assertContains(shell.run("listledgers"), "ledgerId: " + ledger);
         assertContains(shell.run("listledgers", "-bookieid",
-            CLUSTER.bookies().get(0).id()), "ledgerID: ");
+            CLUSTER.bookies().get(0).id()), "ledgerId: ");
         String metadata = shell.run("ledgermetadata", "-ledgerid", "" + ledger);
         assertContains(metadata, "state=CLOSED");
         assertContains(metadata, "lastEntryId=9");
@@ -80,7 +80,7 @@ public class ShellTest {
     public void entriesAreRead() throws Exception {
         String read = shell.run("readledger", "-ledgerid", "" + ledger, "-msg");
         for (int i = 0; i < 10; i++) {
-            assertContains(read, "Eid=" + i);
+            assertContains(read, "entryId: " + i);
             assertContains(read, "line " + i);
         }
     }
