@@ -24,7 +24,9 @@ import peer.Entries;
 /** Apache's client uses TLS with bk-bookied. */
 public final class OurBookieTest {
     private static final byte[] PASSWORD = new byte[0];
-    private static final Identity SERVER = new Identity("server");
+    /** The JDK provider verifies the name to which the bookie's address resolves. */
+    private static final Identity SERVER =
+        new Identity("server", "ca", "IP:127.0.0.1,DNS:localhost", 2);
     private static final Identity BROKER = new Identity("broker");
 
     @Rule
