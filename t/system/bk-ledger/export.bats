@@ -54,7 +54,7 @@ live_writer() {
 	run -66 bk-ledger logs app missing
 	stop writer KILL
 	stop b1
-	run -0 bk-ledger du app
+	run -69 bk-ledger du app
 	[[ $output = *'omit 1 open ledger'*$'app\t9\t2' ]]
 	run -69 bk-ledger logs app
 	[[ $output = *'the figures omit ledger'*$'app\t9\t9\t'* ]]
