@@ -3,7 +3,7 @@
 #define LEDGER_SINGLE_SERVER_H
 
 #include "connect/runtime.h"
-#include "meta/lmdb/lmdb_disk.h"
+#include "meta/store/store_disk.h"
 
 struct single_server {
 	enum {

@@ -5,8 +5,8 @@
 #ifndef BK_GATE_WIRE_H
 #define BK_GATE_WIRE_H
 
-#include "meta/lmdb/lmdb_disk.h"
 #include "meta/store/meta_call.h"
+#include "meta/store/store_disk.h"
 #include "meta/store/watch_table.h"
 #include "meta/zk/zk_probe.h"
 #include "wire/core/envelope.h"

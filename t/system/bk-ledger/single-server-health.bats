@@ -40,7 +40,9 @@ with_free() {
 	gate_is_down 'not running'
 	rm cluster/gate
 	run -0 bk-ledger status --strict
-	[[ $output != *$'\ngate'* && -z $(metric gate_up) ]]
+	[[ $output != *$'\ngate'* ]]
+	run -0 bk-ledger metrics
+	[[ $output != *'gate_up{'* ]]
 }
 
 @test "a gate at a wildcard address is up, even if it refuses the key" {

@@ -1,6 +1,6 @@
-/* lmdb_disk.h - measures the disk that holds an embedded metadata store. */
-#ifndef BK_LMDB_DISK_H
-#define BK_LMDB_DISK_H
+/* store_disk.h - measures the disk that holds an embedded metadata store. */
+#ifndef BK_STORE_DISK_H
+#define BK_STORE_DISK_H
 
 #include <stdint.h>
 

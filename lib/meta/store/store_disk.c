@@ -1,5 +1,5 @@
-/* lmdb_disk.c - measures the disk that holds an embedded metadata store. */
-#include "meta/lmdb/lmdb_disk.h"
+/* store_disk.c - measures the disk that holds an embedded metadata store. */
+#include "meta/store/store_disk.h"
 
 #include <sys/statvfs.h>
 
