@@ -115,7 +115,7 @@ test_long_gap(void)
 	begin(&w, 1, 1, 1, 1);
 	w.a.entries = LONG_GAP_LAST + 1000;
 	sim_writer_start(&w.a);
-	while (bk_writer_lac(w.a.w) < w.a.entries - 1)
+	while (w.a.w == NULL || bk_writer_lac(w.a.w) < w.a.entries - 1)
 		sim_cluster_advance(w.c, BK_SECOND);
 	sim_bookie_faults(member(0))->list_error = BK_EBADREQ;
 	for (int64_t e = GAP_FIRST; e <= LONG_GAP_LAST; e++)
