@@ -69,7 +69,8 @@ struct map {
 static enum bk_status
 check_ledger(struct bk_runtime *s, struct map *m, int64_t ledger_id)
 {
-	const struct replica_check_options options = {.deep = false};
+	const struct replica_check_options options = {
+	    .confirms_existence = true};
 	struct check_result *found;
 	enum bk_status status =
 	    replica_check_run(&s->client, ledger_id, &options, &found);

@@ -45,6 +45,7 @@ run_check(void *item)
 	struct replica_check_options options = j->queue->options;
 	enum bk_status status;
 
+	options.confirms_existence = true;
 	options.progress = &j->progress;
 	options.await_turn = await_turn;
 	options.arg = j;

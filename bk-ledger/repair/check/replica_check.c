@@ -16,6 +16,7 @@
 #include "client/core/lost.h"
 #include "client/core/placement.h"
 #include "client/ledger/parked.h"
+#include "meta/store/node.h"
 
 #include <assert.h>
 #include <bsd/string.h>
@@ -459,6 +460,35 @@ has_missed_list(const struct replica_check *k)
 	return (false);
 }
 
+/* Return whether a bookie that responded lacks entries. */
+static bool
+has_missing_entries(const struct check_result *r)
+{
+	for (size_t i = 0; i < r->nfragments; i++)
+		for (int p = 0; p < r->quorum.ensemble_size; p++)
+			if (r->fragments[i].members[p].fault ==
+			    FAULT_MISSING_ENTRIES)
+				return (true);
+	return (false);
+}
+
+/* Bookies also lack a ledger that has been deleted since its metadata was read. To a key with
+ * limited rights, they say so at once, and not only after their garbage collection. */
+static enum bk_status
+confirm_existence(const struct replica_check *k)
+{
+	const struct bk_tree *tree = k->c->tree;
+	char path[BK_PATH_MAX + 1];
+
+	/* A bookie's ZooKeeper server may be ahead of ours. */
+	bk_meta_sync(tree->meta, tree->root, bk_meta_ignore, NULL);
+	(void)bk_ledger_path(tree, k->ledger_id, path);
+	return (
+	    bk_node_exists(tree->meta, path, BK_NO_WATCH, NULL) == BK_ENONODE ?
+		BK_ENOLEDGER :
+		bk_fiber_check(k->c->env));
+}
+
 enum bk_status
 replica_check_run(struct bk_client *c, int64_t ledger_id,
     const struct replica_check_options *options, struct check_result **result)
@@ -474,6 +504,9 @@ replica_check_run(struct bk_client *c, int64_t ledger_id,
 	bk_client_defaults(c);
 	if ((status = examine(&k)) == BK_OK && has_missed_list(&k))
 		status = examine(&k);
+	if (status == BK_OK && options->confirms_existence &&
+	    has_missing_entries(k.result))
+		status = confirm_existence(&k);
 	if (status == BK_OK) {
 		replica_check_report_silence(&k);
 		finalize_result(&k);

@@ -123,6 +123,9 @@ struct replica_check_options {
 	struct delays *delays;
 	/* Do not wait at all for a bookie that lags according to `delays`. */
 	bool skips_slow;
+	/* If entries are missing, return BK_ENOLEDGER if the ledger has been deleted
+	 * meanwhile. A repair notices that by itself. */
+	bool confirms_existence;
 	/* If not NULL, check the bookies against this metadata of a closed ledger, and
 	 * not against the stored one. */
 	const struct bk_ledger_meta *proposed;
