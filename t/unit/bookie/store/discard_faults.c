@@ -18,6 +18,9 @@ static uint64_t faulty_append(struct store *s, enum journal_kind kind,
 #include "t/lib/fixtures/store_fixture.h"
 #include "t/lib/tap.h"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 static uint64_t
 faulty_append(struct store *s, enum journal_kind kind, int64_t ledger_id,
     struct bk_bytes rest, bool reserve)
@@ -118,11 +121,35 @@ test_copy(void)
 	st_fini(&f);
 }
 
+static void
+test_crash_after_copy(void)
+{
+	int status = -1;
+	pid_t pid;
+
+	tap_case("a recreated ledger is fenced after a crash");
+	open_with_fenced_ledger();
+	is_int(store_remove(f.store, 1), BK_OK, "it is removed");
+	st_close(&f);
+	if ((pid = fork()) == 0) {
+		f.loop = bk_loop_new();
+		_exit(
+		    st_open(&f) != BK_OK || st_recovery_add(&f, 1, 1) != BK_OK);
+	}
+	ok(pid > 0 && waitpid(pid, &status, 0) == pid && status == 0,
+	    "an entry is copied");
+	st_reopen(&f);
+	is_int(st_add(&f, 1, 2), BK_EFENCED, "the old writer is refused");
+	is_int(st_check(&f, 1, 0), BK_ENOENTRY, "the ledger is not in limbo");
+	st_fini(&f);
+}
+
 int
 main(void)
 {
 	test_discard();
 	test_failed_copy();
 	test_copy();
+	test_crash_after_copy();
 	return (tap_done());
 }
