@@ -60,11 +60,28 @@ ledger_names_new(const struct bk_tree *tree, const char *bookie_id,
 	return (n);
 }
 
+static void
+on_change(void *slot, enum bk_watch_event event, const char *path)
+{
+	(void)event;
+	(void)path;
+	((struct slot *)slot)->has_changed = true;
+}
+
+static void
+unwatch(struct slot *s)
+{
+	if (s->is_watched)
+		bk_meta_unwatch(s->names->tree->meta, on_change, s);
+}
+
 void
 ledger_names_free(struct ledger_names *n)
 {
-	for (size_t i = 0; n != NULL && i < SLOTS; i++)
+	for (size_t i = 0; n != NULL && i < SLOTS; i++) {
 		bk_fiber_cancel(&n->slots[i].lookup);
+		unwatch(&n->slots[i]);
+	}
 	free(n);
 }
 
@@ -103,14 +120,6 @@ copy_rules(struct slot *s, const struct bk_ledger_meta *m)
 	    .gets_every_entry = m->ack_quorum == m->ensemble_size &&
 		is_in_every_fragment(m, s->names->bookie_id)};
 	memcpy(s->rules.master_key, keys.key, sizeof(keys.key));
-}
-
-static void
-on_change(void *slot, enum bk_watch_event event, const char *path)
-{
-	(void)event;
-	(void)path;
-	((struct slot *)slot)->has_changed = true;
 }
 
 static enum bk_status
@@ -177,8 +186,7 @@ static void
 start_lookup(struct ledger_names *n, struct slot *s, int64_t ledger_id,
     bool watches)
 {
-	if (s->is_watched)
-		bk_meta_unwatch(n->tree->meta, on_change, s);
+	unwatch(s);
 	s->is_watched = watches;
 	s->has_changed = false;
 	s->ledger_id = ledger_id;

@@ -124,6 +124,42 @@ test_failures(void)
 	is_int(learn(4), BK_OK, "the next lookup succeeds");
 }
 
+static const struct bk_meta_ops *store_ops;
+static int nunwatched;
+
+static void
+count_unwatch(struct bk_meta *m, bk_watch_cb *fn, void *arg)
+{
+	nunwatched++;
+	store_ops->unwatch(m, fn, arg);
+}
+
+/* A stopping bookie still uses the metadata store, which may then report an event. */
+static void
+test_free(void)
+{
+	struct bk_meta_ops ops = *(store_ops = f.tree.meta->ops);
+	const struct append_rules *rules;
+	struct bk_ledger_meta m;
+
+	tap_case("a freed cache leaves no watch behind");
+	fixture_record(&m);
+	m.has_password = true;
+	ok(bk_ledger_set_chain_id(&m, 1) == 0 &&
+		bk_ledger_create_node(&f.tree, 9, &m, &f.id) == BK_OK,
+	    "an open ledger of a log exists");
+	bk_ledger_meta_fini(&m);
+	is_int(learn(9), BK_OK, "its name is cached");
+	is_int(ledger_rules(names, 9, arrival, &rules), BK_ECANCELED,
+	    "its rules need a lookup with a watch");
+	mem_store_run(f.store);
+	ops.unwatch = count_unwatch;
+	f.tree.meta->ops = &ops;
+	ledger_names_free(names);
+	f.tree.meta->ops = store_ops;
+	is_int(nunwatched, 1, "the watch is removed");
+}
+
 int
 main(void)
 {
@@ -165,8 +201,8 @@ main(void)
 	is_str(name, "far", "the colliding ledger has its own name");
 	is_int(learn(1), BK_OK, "the evicted ledger is looked up again");
 	is_str(name, "orders", "the evicted ledger's name is unchanged");
+	test_free();
 	bk_meta_close(f.tree.meta);
-	ledger_names_free(names);
 	f.tree.meta = NULL;
 	fixture_fini(&f);
 	return (tap_done());
