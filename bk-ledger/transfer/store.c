@@ -27,6 +27,8 @@
 #define HELD_MAX ((size_t)1024 * 1024)
 /* The limit on the bytes of the ledgers in each queue, apart from the newest. */
 #define QUEUE_BYTES ((size_t)4 * 1024 * 1024)
+/* The longest range of lost entries that is filled with empty ones. */
+#define FILLED_GAP_MAX 16384
 
 struct store {
 	struct bk_client *c;
@@ -61,6 +63,8 @@ struct copy {
 	size_t bytes; /* The payload bytes passed to `writer`. */
 	struct bk_writer *writer;
 	struct bk_event writable;
+	bool
+	    awaits_acks; /* `writable` is also signalled by acknowledgements. */
 	enum bk_status failure; /* Why `writer` has failed, or BK_OK. */
 };
 
@@ -79,8 +83,11 @@ copy_free(struct copy *copy)
 static void
 on_acked(void *arg, int64_t last)
 {
-	(void)arg;
+	struct copy *copy = arg;
+
 	(void)last;
+	if (copy->awaits_acks)
+		bk_event_signal(&copy->writable);
 }
 
 static void
@@ -149,14 +156,30 @@ add_entries(struct copy *copy, const struct bk_bytes *payloads, size_t n)
 	return (status);
 }
 
-/* Store an empty entry for each lost one before `entry_id`. Readers skip them,
- * because the metadata lists them as lost. */
+static enum bk_status
+skip_to(struct copy *copy, int64_t entry_id)
+{
+	enum bk_status status = BK_OK;
+
+	copy->awaits_acks = true;
+	while (status == BK_OK && (status = copy->failure) == BK_OK &&
+	    !bk_writer_skip_to(copy->writer, entry_id))
+		status = bk_event_wait(copy->store->c->env, &copy->writable,
+		    BK_FOREVER);
+	copy->awaits_acks = false;
+	return (status);
+}
+
+/* Store an empty entry for each lost one before `entry_id`, or for the last one of a long
+ * range, which can have 2^62 ids. Readers skip them, because the metadata lists them as lost. */
 static enum bk_status
 fill_gap(struct copy *copy, int64_t entry_id)
 {
 	const struct bk_bytes empty = bk_text_bytes("");
 	enum bk_status status = BK_OK;
 
+	if (entry_id - 1 - bk_writer_pushed(copy->writer) > FILLED_GAP_MAX)
+		status = skip_to(copy, entry_id - 1);
 	while (status == BK_OK && bk_writer_pushed(copy->writer) + 1 < entry_id)
 		status = add_entries(copy, &empty, 1);
 	return (status);

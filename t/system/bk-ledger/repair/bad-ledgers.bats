@@ -164,3 +164,23 @@ names_all() {
 	[[ $output == *"ledger ${bad[0]}: "* ]]
 	bk-ledger show "$id" | grep renamed
 }
+
+@test "a log with huge lost ranges is exported and imported" {
+	faulty_cluster 2
+	raw_as server 'get -bk/names/first' >responses
+	chain=$(cut -d ' ' -f 2 responses)
+	for entries in "store $far" 'store 0' "store 0,store 5000000000,store 5000000002"; do
+		IFS=, read -r -a stores <<<"$entries"
+		bad_ledger 'key bk.name first' "key bk.chain $chain" 'set $ .' "append $chain \$" \
+		    "${stores[@]}" "close $far"
+	done
+	bk-add -m last first
+	bk-ledger recover --lose-entries -y first
+	run -1 sh -c 'bk-ledger export first >saved'
+	timeout 120 bk-ledger import copy <saved
+	run -1 --separate-stderr bk-read copy
+	[ "$output" = "$(printf '%s\n' 1 2 3 a a a a a last)" ]
+	cmp <(bk-ledger list -o '%e %L' first) <(bk-ledger list -o '%e %L' copy)
+	bk-ledger check --deep
+	bk-ledger backup backups
+}
