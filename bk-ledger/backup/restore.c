@@ -129,6 +129,7 @@ restore(struct restore *r)
 	    (status = restore_refuse_expiry(r)) != BK_OK)
 		return (status);
 	r->s = connect_cluster(NEED_WRITABLE_CLUSTER);
+	rights_beyond_appending(r->s, true, NULL);
 	rights_for_cluster(r->s, BK_INTENT_ADMINISTER);
 	rights_for_cluster(r->s, BK_INTENT_WRITE);
 	r->progress.n = r->progress.bytes = 0;

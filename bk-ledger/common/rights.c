@@ -1,11 +1,14 @@
 /* rights.c - checks the rights for a subcommand, and exits if one is missing. */
 #include "bk-ledger/common/rights.h"
 
+#include "base/log/log.h"
 #include "bk-ledger/common/connection.h"
 #include "connect/operand.h"
 #include "connect/overlap.h"
 #include "connect/rights.h"
+#include "meta/chain/chain.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sysexits.h>
 
@@ -14,6 +17,24 @@ exit_if_refused(int code)
 {
 	if (code != EX_OK)
 		exit(finish_command(code));
+}
+
+void
+rights_beyond_appending(const struct bk_runtime *s, bool adds, const char *name)
+{
+	char limit[BK_NAME_MAX + 2] = "", add[sizeof(limit) + 8] = "";
+
+	if (s == NULL || !s->meta->append_only)
+		return;
+	if (name != NULL)
+		(void)snprintf(limit, sizeof(limit), "=%s", name);
+	if (adds)
+		(void)snprintf(add, sizeof(add), ", 'add%s'", limit);
+	bk_log(BK_LOG_ERROR,
+	    "%s: permission denied; run this command on a server, or give this "
+	    "machine the rights 'admin'%s and 'read%s'",
+	    name != NULL ? name : "cluster", add, limit);
+	exit_if_refused(EX_NOPERM);
 }
 
 struct request {
@@ -41,6 +62,11 @@ rights_for_operands(struct bk_runtime *s, enum bk_intent intent,
 
 	if (s == NULL || n == 0)
 		return;
+	if (intent == BK_INTENT_RECOVER)
+		rights_beyond_appending(s, true,
+		    n == 1 && bk_operand_require(*operands).is_name ?
+			*operands :
+			NULL);
 	exit_if_refused(require_right(&r, 0));
 	r.operands++;
 	exit_if_refused(bk_overlap_until_failure(s->env, r.operands, n - 1,
@@ -50,5 +76,7 @@ rights_for_operands(struct bk_runtime *s, enum bk_intent intent,
 void
 rights_for_cluster(struct bk_runtime *s, enum bk_intent intent)
 {
+	if (intent == BK_INTENT_RECOVER)
+		rights_beyond_appending(s, true, NULL);
 	exit_if_refused(bk_require_cluster(s, intent));
 }

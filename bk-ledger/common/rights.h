@@ -9,6 +9,11 @@
 
 #include "connect/runtime.h"
 
+/* Refuse a key that may only append, whose rules at the gate permit no repair, index, import,
+ * backup or restore. The refusal names all necessary rights: `admin`, `read`, and `add` if the
+ * command `adds`. They are limited to the log `name`, unless that is NULL. */
+void rights_beyond_appending(const struct bk_runtime *s, bool adds,
+    const char *name);
 /* Require the rights to change each of n ledgers or named logs. */
 void rights_for_operands(struct bk_runtime *s, enum bk_intent intent,
     char *const *operands, int n);
