@@ -1,7 +1,7 @@
 /* moved.c - verifies a move to ZooKeeper, and retires the embedded store. */
 #include "bk-ledger/cluster/moved.h"
 
-#include "bk-ledger/common/last_backup.h"
+#include "bk-ledger/cluster/moved_nodes.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/restored.h"
 
@@ -21,6 +21,10 @@
 
 #define WHAT_SIZE (BK_NAME_MAX + 32)
 
+struct bookie_records {
+	struct bk_node generation, history;
+};
+
 struct move {
 	struct bk_runtime *old, *new;
 	/* The first object of `old` that `new` lacks, after a find_*() function has
@@ -29,8 +33,11 @@ struct move {
 	/* The ids of the ledgers that only "load" has marked as restored from a backup. */
 	int64_t *ids;
 	size_t nids;
-	/* The bookies that have a generation record in `old`, and those records. */
-	struct bk_node bookies, *generations;
+	/* The bookies that have a generation record in `old`, and their records. */
+	struct bk_node bookies;
+	struct bookie_records *records;
+	/* The creation times of the nodes INSTANCEID, which identify the two stores. */
+	int64_t old_ms, new_ms;
 };
 
 static enum bk_status
@@ -200,29 +207,80 @@ mark(struct bk_runtime *s, const char *uri, int32_t version)
 }
 
 static enum bk_status
-read_generations(struct move *m)
+read_bookie(const struct bk_tree *old, const char *id, struct bookie_records *r)
 {
 	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+
+	bk_tree_path(old, path, BK_GENERATION_PATH, id);
+	if ((status = bk_tree_get(old, path, &r->generation)) != BK_OK)
+		return (status);
+	bk_tree_path(old, path, BK_HISTORY_PATH, id);
+	status = bk_tree_get(old, path, &r->history);
+	return (status == BK_ENONODE ? BK_OK : status);
+}
+
+static enum bk_status
+read_bookies(struct move *m)
+{
 	enum bk_status status =
 	    bk_tree_list(&m->old->tree, "-bk/generations", &m->bookies);
 
 	if (status != BK_OK)
 		return (status);
-	m->generations =
-	    calloc(m->bookies.nchildren + 1, sizeof(*m->generations));
-	if (m->generations == NULL)
+	m->records = calloc(m->bookies.nchildren + 1, sizeof(*m->records));
+	if (m->records == NULL)
 		return (BK_ENOMEM);
-	for (size_t i = 0; status == BK_OK && i < m->bookies.nchildren; i++) {
-		bk_tree_path(&m->old->tree, path, BK_GENERATION_PATH,
-		    m->bookies.children[i]);
-		status = bk_tree_get(&m->old->tree, path, &m->generations[i]);
-	}
+	for (size_t i = 0; status == BK_OK && i < m->bookies.nchildren; i++)
+		status = read_bookie(&m->old->tree, m->bookies.children[i],
+		    &m->records[i]);
+	return (status);
+}
+
+static enum bk_status
+read_store_time(const struct bk_tree *tree, int64_t *created_ms)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status;
+	struct bk_node node;
+
+	bk_tree_path(tree, path, "/INSTANCEID");
+	status = bk_tree_get(tree, path, &node);
+	*created_ms = node.stat.created_ms;
+	bk_node_fini(&node);
+	return (status);
+}
+
+/* The second number of a history identifies its store. A history of any other store than
+ * the old one shows a restore, which the bookie also infers if the node is missing. */
+static enum bk_status
+copy_history(const struct move *m, const char *id, struct bk_bytes history)
+{
+	char path[BK_PATH_MAX + 1], old[32];
+	size_t len =
+	    (size_t)snprintf(old, sizeof(old), " %" PRId64 " ", m->old_ms);
+	const uint8_t *at =
+	    history.len > 0 ? memchr(history.data, ' ', history.len) : NULL;
+	size_t head = at != NULL ? (size_t)(at - history.data) : 0;
+	enum bk_status status = BK_ENOMEM;
+	struct bk_buf text = {0};
+
+	if (at == NULL || history.len - head < len || memcmp(at, old, len) != 0)
+		return (BK_OK);
+	bk_tree_path(&m->new->tree, path, BK_HISTORY_PATH, id);
+	if (bk_buf_put(&text, history.data, head) == 0 &&
+	    bk_buf_printf(&text, " %" PRId64 " ", m->new_ms) == 0 &&
+	    bk_buf_put(&text, at + len, history.len - head - len) == 0)
+		status =
+		    bk_tree_ensure(&m->new->tree, path, bk_buf_content(&text));
+	bk_buf_fini(&text);
 	return (status);
 }
 
 /* Show that the copy is no backup. The old store can no longer delete a ledger, so an
  * empty one has lost nothing if its bookies have their current files. The generations
- * prove that, and without them the bookies would put unmarked ledgers in limbo. */
+ * prove that, and without them the bookies would put unmarked ledgers in limbo. The
+ * histories prove that a ledger without metadata was deleted. */
 static enum bk_status
 confirm_copy(struct move *m)
 {
@@ -230,10 +288,14 @@ confirm_copy(struct move *m)
 	enum bk_status status = BK_OK;
 
 	for (size_t i = 0; status == BK_OK && i < m->bookies.nchildren; i++) {
-		bk_tree_path(&m->new->tree, path, BK_GENERATION_PATH,
-		    m->bookies.children[i]);
-		status =
-		    bk_tree_ensure(&m->new->tree, path, m->generations[i].data);
+		const char *id = m->bookies.children[i];
+
+		bk_tree_path(&m->new->tree, path, BK_GENERATION_PATH, id);
+		status = bk_tree_ensure(&m->new->tree, path,
+		    m->records[i].generation.data);
+		if (status == BK_OK)
+			status =
+			    copy_history(m, id, m->records[i].history.data);
 	}
 	for (size_t i = 0; status == BK_OK && i < m->nids; i++)
 		status = restored_unmark(m->new, m->ids[i]);
@@ -244,13 +306,15 @@ confirm_copy(struct move *m)
 static int
 finish(struct move *m, const char *uri, int32_t version)
 {
-	enum bk_status status = read_generations(m);
+	enum bk_status status;
 	int code;
 
-	if (status != BK_OK)
+	if ((status = read_bookies(m)) != BK_OK ||
+	    (status = read_store_time(&m->old->tree, &m->old_ms)) != BK_OK ||
+	    (status = read_store_time(&m->new->tree, &m->new_ms)) != BK_OK ||
+	    (status = moved_nodes_copy(&m->old->tree, &m->new->tree)) != BK_OK)
 		return (bk_runtime_fail(status,
-		    "cannot read the bookies' generations"));
-	last_backup_move(&m->old->tree, &m->new->tree);
+		    "cannot copy the records that a dump omits"));
 	if ((code = mark(m->old, uri, version)) == EX_OK &&
 	    (status = confirm_copy(m)) != BK_OK)
 		bk_log(BK_LOG_WARNING,
@@ -263,10 +327,12 @@ finish(struct move *m, const char *uri, int32_t version)
 static void
 move_fini(struct move *m)
 {
-	for (size_t i = 0; m->generations != NULL && i < m->bookies.nchildren;
-	     i++)
-		bk_node_fini(&m->generations[i]);
-	free(m->generations);
+	for (size_t i = 0; m->records != NULL && i < m->bookies.nchildren;
+	     i++) {
+		bk_node_fini(&m->records[i].generation);
+		bk_node_fini(&m->records[i].history);
+	}
+	free(m->records);
 	bk_node_fini(&m->bookies);
 	free(m->ids);
 	bk_runtime_close(m->new);

@@ -160,31 +160,6 @@ last_backup_read(const struct bk_tree *tree, struct last_backup *last)
 	return (status);
 }
 
-static void
-move_node(const struct bk_tree *from, const struct bk_tree *to,
-    const char *suffix)
-{
-	char path[BK_PATH_MAX + 1];
-	struct bk_node node;
-	enum bk_status status;
-
-	bk_tree_path(from, path, "%s", suffix);
-	status = bk_tree_get(from, path, &node);
-	bk_tree_path(to, path, "%s", suffix);
-	if (status == BK_OK)
-		status = bk_tree_ensure(to, path, node.data);
-	bk_node_fini(&node);
-	warn_unless_ok(status == BK_ENONODE ? BK_OK : status);
-}
-
-void
-last_backup_move(const struct bk_tree *from, const struct bk_tree *to)
-{
-	move_node(from, to, LAST_BACKUP_PATH);
-	move_node(from, to, FAILED_BACKUP_PATH);
-	move_node(from, to, INCOMPLETE_BACKUP_PATH);
-}
-
 enum bk_status
 last_backup_forget(const struct bk_tree *tree)
 {

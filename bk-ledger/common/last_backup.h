@@ -43,9 +43,6 @@ void last_backup_record(const struct bk_tree *tree, int64_t time_ms,
     bool is_complete);
 enum bk_status last_backup_read(const struct bk_tree *tree,
     struct last_backup *last);
-/* Copy the records to the store to which the cluster has moved, unless that store has them.
- * A failure is only logged. */
-void last_backup_move(const struct bk_tree *from, const struct bk_tree *to);
 enum bk_status last_backup_forget(const struct bk_tree *tree);
 
 static inline bool

@@ -123,6 +123,8 @@ enum bk_status bk_cookie_remove(const struct bk_tree *tree,
 
 /* The node in which a bk-bookied records the age of its files, below the root. */
 #define BK_GENERATION_PATH "-bk/generations/%s"
+/* The node by which a bk-bookied notices a restore of the metadata; see bk-disk(5). */
+#define BK_HISTORY_PATH "-bk/history/%s"
 /* The ephemeral node that a bk-bookied has from before it registers until it exits. */
 #define BK_RUNNING_PATH "-bk/running/%s"
 /* Return BK_OK if a bookie has run with this id, even if it was retired since,

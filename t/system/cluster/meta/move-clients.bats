@@ -263,3 +263,70 @@ lose_ledger() {
 	run bk-ledger status
 	[[ $output = *'0 of 1 ledger(s) under-replicated'* && $output != *lose-entries* ]]
 }
+
+@test "a ledger that was deleted just before the move is collected without a problem" {
+	bk-add -m line kept
+	bk-add -m line scratch
+	bk-ledger delete -y scratch
+	stop b1
+	move
+	use_new_cluster
+	bk-ledger compact
+	run bk-ledger status --all
+	grep -P '^collection\tok' <<<"$output" || fail "the deletion is taken for a restore: $output"
+	run ! grep 'have no metadata' b1.log
+	holds kept line
+}
+
+# expect_kept: the bookie keeps the entries, so that a dump can bring the log back.
+expect_kept() {
+	use_new_cluster
+	bk-ledger compact || :
+	run -1 bk-ledger status --all
+	[[ $output = *'have no metadata'* ]] || fail "the lost ledger is not kept: $output"
+	bk-ledger load <saved
+	holds lost line
+}
+
+@test "a ledger that an earlier restore has lost is kept after the move" {
+	stop b1
+	cp -a cluster early
+	start_bookie b1
+	bk-add -m line lost
+	bk-ledger dump >saved
+	stop b1
+	rm -r cluster
+	mv early cluster
+	start_bookie b1
+	wait_until 60 grep -q 'have no metadata' b1.log
+	stop b1
+	move
+	expect_kept
+}
+
+@test "a ledger that the old store lost just before the move is kept" {
+	bk-ledger dump >early
+	bk-add -m line lost
+	bk-ledger dump >saved
+	stop b1
+	rm -r cluster
+	bk-ledger load <early
+	move
+	expect_kept
+}
+
+@test "the cluster's settings, the bookies' flags and forced deletions survive the move" {
+	bk-add -m line app
+	bk-add -m second app
+	bk-ledger delete -y --force "$(bk-ledger list -o '%l\n' app | head -n 1)"
+	bk-ledger cluster set lost-delay=3h
+	bk-ledger replicate --off=2h
+	bk-ledger bookie --read-only "$(bk-ledger bookies -o %i)"
+	bk-ledger check
+	stop b1
+	move
+	use_new_cluster
+	bk-ledger check
+	[ "$(bk-ledger cluster -o '%d %R')" = '10800 off' ]
+	wait_until 60 sh -c 'bk-ledger bookies | grep read-only'
+}
