@@ -63,6 +63,8 @@ copy_metadata() {
 		"'systemctl disable --now bk-cluster bk-bookied hub-relay'"
 	stop_gate
 	create_cluster
+	# The other gates may have stored their revocations, in nodes that only they can change.
+	set_permissions
 	old_ledger dump | direct_ledger load -q "${login[@]}" || status=$?
 	((status != 73)) || say 'if the old cluster was used after an interrupted move, remove the' \
 	    "stale copy with: bk-ledger cluster destroy --id $(direct_ledger cluster -o %I)" \

@@ -256,13 +256,21 @@ recover() (
 	[[ $output != *'cluster init'* ]]
 }
 
-@test "the mark of a pending move is removed after the move" {
+@test "a move succeeds after another gate has stored a revocation, and removes its mark" {
 	local mark=/etc/bk/server-keys/moving
 	boot one
 	ssh one 'systemctl start bk-cluster; bk-add -m line log'
 	create_zookeeper_keys one
 	ssh one bk-server export server | tar -tz server-keys/moving
-	ssh one "bk-server create; systemctl start bk-zookeeper
+	ssh one 'bk-server create; systemctl start bk-zookeeper'
+	# Like the gates of the other servers, this one connects before the cluster exists.
+	ssh one 'cp -a /etc/bk/new-keys/server-keys /root/keys; cd /root/keys; chown root *
+	    printf "bk-admitted 1\nrevoked web7 %s\n" "$(bk-bookied --keygen old.key)" >revoked
+	    systemd-run --unit other-gate --same-dir bk-gate -C /dev/null --listen 3999 \
+		--cluster zk://127.0.0.1/ledgers --auth-file super.auth \
+		--key-file server.key --peers-file peers'
+	wait_until 120 ssh one 'grep -q /ledgers-bk/admitted /var/lib/bk-zookeeper/version-2/log.*'
+	ssh one "systemctl stop other-gate
 	    systemctl disable --now bk-cluster bk-bookied hub-relay; bk-server move"
 	ssh one test ! -e $mark
 	# The other servers remove the mark when they start, once their bookie has joined.
