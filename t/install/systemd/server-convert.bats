@@ -11,6 +11,7 @@ load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/servers
 load ../../lib/shell/server-work
+load ../../lib/shell/past
 load ../../lib/shell/releases
 load ../../lib/shell/conversion
 
@@ -101,6 +102,7 @@ check_converted() {
 	create_old_cluster web1
 	start_work web1
 	start_work two
+	make_past_data
 	ship web1 orders
 	ssh one bk-ledger status --all >/dev/null
 
@@ -123,6 +125,7 @@ check_converted() {
 	ship web1 orders
 	has_shipped web1 orders
 	finish_work
+	finish_past
 	# The shipper's record has survived, so its death is still noticed.
 	ssh web1 systemctl kill -s STOP bk-ship@app
 	wait_until 300 ssh one bk-ledger cluster dismiss -n web1

@@ -9,6 +9,7 @@ load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/servers
 load ../../lib/shell/server-work
+load ../../lib/shell/past
 
 @test "machines refuses unsafe lists, and derives one password despite an interruption" {
 	boot one two
@@ -82,6 +83,7 @@ start_cluster() {
 	follow 'Creating three servers'
 	follow 'Admitting a client machine'
 	start_work web1
+	make_past
 }
 
 # bats test_tags=release
@@ -97,6 +99,7 @@ start_cluster() {
 	await_progress
 	machines boot one
 	finish_work
+	finish_past
 	ssh web1 'grep -qw four /etc/bk/client-keys/learnt-servers/*'
 }
 
@@ -112,6 +115,7 @@ start_cluster() {
 	await_progress
 	follow 'Growing to five servers'
 	finish_work
+	finish_past
 }
 
 # bats test_tags=release

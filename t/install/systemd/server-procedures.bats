@@ -10,6 +10,7 @@ load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/servers
 load ../../lib/shell/server-work
+load ../../lib/shell/past
 
 power_off_and_reboot_each() {
 	local host
@@ -49,6 +50,7 @@ follows_tour() {
 	ssh web1 '[ ! -e /etc/bk/server-keys ]'
 	run -77 ssh web1 bk-add -m line counts
 	start_work web1
+	make_past
 
 	power_off_and_reboot_each
 	replace three
@@ -67,6 +69,7 @@ follows_tour() {
 	await_progress
 	machines boot one
 	finish_work
+	finish_past
 	follows_tour Topics 1
 	wait_until 300 follows_tour 'Topics in the cluster' 1
 }
@@ -76,6 +79,7 @@ follows_tour() {
 	ssh one 'systemctl enable --now bk-cluster; seq 1000 | bk-add single
 	    systemctl enable --now bk-bookied@b2; seq 1000 | bk-add double'
 	start_work one
+	make_past_data
 	procedure 'Growing to three servers' | sed -E '/^systemctl (en|dis)able/s/$/ bk-bookied@b2/' >grow
 	run_as_root < <(head -n 8 grow)
 	# The old cluster works until the move.
@@ -112,6 +116,7 @@ follows_tour() {
 	ssh two bk-ledger bookie --retire --wait local
 	await_health
 	ssh one 'for log in single double; do bk-read $log | cmp - <(seq 1000); done'
+	finish_past
 }
 
 # cron_ships N: a user's shipper, which exits at the end of its file, stores a further line.
@@ -133,6 +138,7 @@ cron_ships() {
 	ssh web2 'mkfifo /run/lines; systemd-run --unit piped sh -c "exec bk-add piped.web2 <>/run/lines"
 	    echo 1 >/run/lines'
 	{ etc_files web1; etc_files web2; } >before
+	make_past
 
 	# The single server works until the move, and still admits and revokes machines.
 	follow 'Growing to three servers' 8
@@ -169,6 +175,7 @@ cron_ships() {
 	run -77 ssh web2 bk-add -m line late.web2
 	machines boot one
 	finish_work
+	finish_past
 }
 
 @test "the example of bk-server(8) gives a rebooted machine the entries that it missed" {
@@ -198,7 +205,8 @@ check_restored() {
 	machines user three bk-read numbers | cmp - <(seq 1000)
 	run -77 machines user three bk-add -m line numbers
 	run -77 ssh web2 bk-add -m line app.web2
-	[ "$(ssh three bk-server admit | cut -f 1)" = web1 ]
+	[ "$(ssh three bk-server admit | cut -f 1 | sort | xargs)" = 'readmitted web1' ]
+	has_past
 }
 
 @test "three servers are restored from a dump, and then from a backup" {
@@ -207,6 +215,7 @@ check_restored() {
 	follow 'Admitting a client machine'
 	ssh two bk-server admit web2 | ssh web2 bk-server import
 	start_work web1
+	make_past
 	ssh three usermod -aG bk-users alice
 	ssh one 'hub-sub -s me -c 0 jobs; seq 1000 | bk-add numbers; hub-pub -m job jobs
 	    bk-ledger backup /srv/backup; bk-ledger dump >/srv/ledgers.dump'
@@ -228,4 +237,5 @@ check_restored() {
 	start_units
 	check_restored
 	finish_work
+	finish_past
 }

@@ -10,6 +10,7 @@ load ../../lib/shell/examples
 load ../../lib/shell/modes
 load ../../lib/shell/servers
 load ../../lib/shell/server-work
+load ../../lib/shell/past
 
 # steal HOST: copies its keys to /mnt/stolen.
 steal() {
@@ -83,6 +84,7 @@ has_private_secrets() {
 	follow 'Admitting a client machine'
 	ssh one 'seq 10 | bk-add numbers'
 	start_work web1
+	make_past
 	steal three
 	follow 'After the theft of a server' 7
 	run ! serves three
@@ -94,4 +96,5 @@ has_private_secrets() {
 	set_up three
 	follow 'Replacing a machine'
 	finish_work
+	finish_past
 }

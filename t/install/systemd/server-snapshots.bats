@@ -9,6 +9,7 @@ load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/servers
 load ../../lib/shell/server-work
+load ../../lib/shell/past
 
 # Takes a snapshot of each server.
 take_snapshots() {
@@ -68,6 +69,7 @@ is_refused_everywhere() {
 	follow 'Admitting a client machine'
 	ssh one bk-server admit web2 | ssh web2 bk-server import
 	start_work web1
+	make_past
 	take_snapshots
 	# The server three misses the revocation, and one forgets it.
 	ssh three "$(procedure 'RESTORING METADATA')"
@@ -81,7 +83,8 @@ is_refused_everywhere() {
 	finish_restore
 	await_progress
 	is_refused_everywhere web2
-	[ "$(ssh three bk-server admit | cut -f 1)" = web1 ]
+	[ "$(ssh three bk-server admit | cut -f 1 | sort | xargs)" = 'readmitted web1' ]
+	has_past
 
 	stop_units
 	for host in "${servers[@]}"; do
@@ -91,6 +94,7 @@ is_refused_everywhere() {
 	grep 'admits web2' restore.out
 	finish_restore
 	finish_work
+	finish_past
 }
 
 @test "ZooKeeper's files from before a rekey neither lock root out nor revive a password" {

@@ -9,6 +9,7 @@ load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/modes
 load ../../lib/shell/servers
+load ../../lib/shell/past
 
 servers=(logs web7 web8)
 from=logs
@@ -90,7 +91,7 @@ limits_groups() {
 	await_lines 200
 	ssh logs bk-server revoke web8
 	admit web8
-	ssh logs 'bk-server admit old >/dev/null; bk-server revoke old'
+	make_past
 
 	ssh web7 systemctl enable --now bk-listen.socket
 	syslog 1
@@ -105,10 +106,11 @@ limits_groups() {
 	syslog 2
 	run -0 ssh logs "cp -a /mnt/backup /mnt/server-keys.tgz /srv
 	    $(display bk-server.8 'Restoring a single server' 2)"
-	[[ $output = *'admits web7'* && $output = *'admits web8'* && $output != *'admits old'* ]]
+	[[ $output = *'admits web7'* && $output = *'admits web8'* && $output != *'admits revoked'* ]]
 	await_lines 400
 	[ "$(ssh logs stat -c %a /var/lib/bk-cluster/store)" = 700 ]
 	wait_until 120 has_lines received.web7 2
+	finish_past
 	ssh logs bk-server revoke web7
 	run -77 ssh web7 bk-add -m late other.web7
 }
