@@ -27,11 +27,11 @@ struct settings {
 
 #define KEYED(text) \
 	{ \
-		.peers = text, .has_key = true \
+		.peers = (text), .has_key = true \
 	}
 #define TLS(text) \
 	{ \
-		.peers = text, .tls = true \
+		.peers = (text), .tls = true \
 	}
 
 static struct side {

@@ -329,7 +329,7 @@ static void
 test_zookeeper_sessions(void)
 {
 	struct raw r, forged = {.ticket_len = GATE_TICKET_MAX};
-	size_t held = MANY;
+	static size_t held = MANY;
 
 	tap_case("a session in ZooKeeper holds a limited amount of locks");
 	open_as(&r, "add", NULL);

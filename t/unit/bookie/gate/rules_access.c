@@ -60,7 +60,7 @@ static const struct rules_case cases[] = {
 	    "set /LAYOUT > EACCESS; create /cookies/x > EACCESS; create -bk/x > EACCESS",
 	    "delete -bk/names/app.web > EACCESS; set -bk/names/app.web 2 > EACCESS",
 	    "rights read=shared; sequential /idgen/ID- > EACCESS",
-	    "rights add=shared;" DRAW}},
+	    "rights add=shared; sequential /idgen/ID-"}},
 	{"a machine only draws ids, and releases its own", {
 	    DRAW "delete /idgen/ID-0000000050; absent /idgen/ID-0000000050",
 	    "!create /idgen/ID-0000000007; delete /idgen/ID-0000000007 > ENOTEMPTY",
