@@ -120,7 +120,6 @@ warning() {
 	    jq -r '.warnings[]? | select(.problem | contains("bk-users")) | .fix'
 }
 
-# bats test_tags=quick
 @test "on a new single server, the groups have limited rights and all data is private" {
 	new_server
 	has_three_servers_rights
@@ -133,7 +132,6 @@ warning() {
 	[ "$(as bk 'bk-add -m direct own; bk-read own')" = direct ]
 }
 
-# bats test_tags=quick
 @test "a server from bk-cluster keeps its users, until the step that status prints" {
 	shared_server
 	as reader 'bk-add -m line mine; bk-ledger delete -y mine'
