@@ -91,6 +91,15 @@ merge(void *saved, struct bk_admitted *l)
 	return (status == BK_OK ? bk_admitted_merge(l, saved) : status);
 }
 
+/* An old copy of the store has old grants. */
+static enum bk_status
+count_restore(void *, struct bk_admitted *l)
+{
+	bk_grants_forget(l);
+	l->restores++;
+	return (BK_OK);
+}
+
 static void
 report_restored(const struct bk_admitted *l, const struct bk_admitted_key *k)
 {
@@ -142,6 +151,23 @@ admission_restore(const struct bk_tree *t, struct bk_bytes text)
 	bk_admitted_fini(&saved);
 	bk_admitted_fini(&l);
 	return (status);
+}
+
+enum bk_status
+admission_review(const struct bk_tree *t)
+{
+	char path[BK_PATH_MAX + 1];
+	struct bk_admitted l = {};
+	struct bk_node list;
+	enum bk_status status;
+
+	bk_tree_path(t, path, BK_ADMITTED_PATH);
+	if ((status = bk_tree_get(t, path, &list)) == BK_OK &&
+	    (status = bk_admitted_update(t, count_restore, NULL, &l)) == BK_OK)
+		status = admission_restore(t, list.data);
+	bk_admitted_fini(&l);
+	bk_node_fini(&list);
+	return (status == BK_ENONODE ? BK_OK : status);
 }
 
 /* The functions below wait for the daemons' confirmations. */

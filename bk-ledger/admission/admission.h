@@ -15,6 +15,9 @@ enum bk_status admission_update(const struct bk_tree *t, bk_admitted_edit *edit,
  * lists give it. */
 enum bk_status admission_restore(const struct bk_tree *t,
     struct bk_bytes saved);
+/* Record that the store is an old copy, apply this server's revocations to its list, if any,
+ * and log whom that admits. */
+enum bk_status admission_review(const struct bk_tree *t);
 
 /* Wait at most `ns` until the daemons enforce this version of the list, and append the
  * names of those that do not to `missing`. A bookie or hub that does not follow the list,

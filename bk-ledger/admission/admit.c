@@ -160,6 +160,8 @@ edit(void *arg, struct bk_admitted *l)
 {
 	struct request *r = arg;
 	const struct bk_admitted_key *newest = bk_admitted_newest(l, r->name);
+	/* A new key alone does not confirm the rights of a restored list. */
+	bool is_granted = r->has_rights || newest == NULL || newest->is_granted;
 	enum bk_status status;
 
 	if (opt.only_rights && newest == NULL) {
@@ -178,16 +180,10 @@ edit(void *arg, struct bk_admitted *l)
 	if (!r->has_rights)
 		(void)strlcpy(r->rights,
 		    newest != NULL ? newest->rights : "own", sizeof(r->rights));
-	for (size_t i = 0; i < l->nkeys; i++) {
-		if (strcmp(l->keys[i].name, r->name) != 0)
-			continue;
-		free(l->keys[i].rights);
-		if ((l->keys[i].rights = strdup(r->rights)) == NULL)
-			return (BK_ENOMEM);
-	}
-	if (opt.only_rights || bk_admitted_find(l, r->key) != NULL)
-		return (BK_OK);
-	return (bk_admitted_add(l, r->name, r->key, r->rights));
+	if (!opt.only_rights && bk_admitted_find(l, r->key) == NULL &&
+	    (status = bk_admitted_add(l, r->name, r->key, r->rights)) != BK_OK)
+		return (status);
+	return (bk_admitted_set_rights(l, r->name, r->rights, is_granted));
 }
 
 static int

@@ -98,6 +98,16 @@ has_revocation() {
 	wait_until 60 eval '[[ $(bk-ledger admit) = *"my topic"* ]]'
 }
 
+@test "the grants in the store outweigh a copy from before the restore" {
+	unpack version-1-with-grants
+	grep -q '^node .* 1$' gate/admitted.origin
+	sed -i 's/ read="my topic"//' gate/admitted
+	sed -i '/^node/s/ 1$/ 0/' gate/admitted.origin
+	start_gate
+	wait_until 60 grep -q '^node .* 1$' gate/admitted.origin
+	[ "$(bk-ledger admit)" = "$listed" ]
+}
+
 @test "a dump and the file of revocations are read" {
 	unpack version-1
 	rm -r store

@@ -16,7 +16,7 @@
 /* A gate uses its list only for this long after that response. Its session lasts longer,
  * so "revoke" sees every gate that accepts admitted keys. */
 #define GATE_USES_FOR (6 * BK_SECOND)
-/* The creation time of a list whose narrowed rights are not stored yet. No node has it. */
+/* The version of a list whose narrowed rights are not stored yet. No node has it. */
 #define NOT_STORED (-1)
 
 struct bk_admission {
@@ -34,6 +34,7 @@ struct bk_admission {
 	struct bk_event wakeup;
 	uint64_t session; /* The session that has created `confirmation`. */
 	uint64_t seen_in; /* The latest session in which the node existed. */
+	int32_t version;  /* The version of the node that is enforced. */
 	uint64_t zxid; /* The last change of the node that is fully handled. */
 	/* When the list was last known to be current, or 0. */
 	int64_t checked_at;
@@ -244,7 +245,7 @@ confirm(struct bk_admission *a)
 	enum bk_status status;
 	char text[16];
 
-	(void)snprintf(text, sizeof(text), "%" PRId32, a->list.version);
+	(void)snprintf(text, sizeof(text), "%" PRId32, a->version);
 	status = bk_node_set(a->tree.meta, a->confirmation, bk_text_bytes(text),
 	    BK_ANY_VERSION, NULL);
 	if (status == BK_ENONODE)
@@ -252,14 +253,33 @@ confirm(struct bk_admission *a)
 	return (status);
 }
 
+/* Return whether the stored list was created or restored after the daemon read its own. Only
+ * then are its grants newer than the daemon's list. */
+static bool
+has_begun_anew(const struct bk_admission *a, const struct bk_admitted *stored)
+{
+	return (stored->created_ms != a->list.created_ms ||
+	    stored->restores > a->list.restores);
+}
+
 /* Return whether the stored list may be a restored one, instead of a later version of the
  * daemon's. A copy of unknown origin is no evidence of that. */
 static bool
 may_be_restored(const struct bk_admission *a, const struct bk_admitted *stored)
 {
+	if (a->list.version == NOT_STORED)
+		return (true);
 	return (a->list.created_ms != 0 &&
-	    (stored->created_ms != a->list.created_ms ||
-		stored->version <= a->list.version));
+	    (has_begun_anew(a, stored) || stored->version <= a->list.version));
+}
+
+/* Give the daemon's list the rights that were granted after the restore, so that they stay. */
+static enum bk_status
+accept_grants(struct bk_admission *a, const struct bk_admitted *stored)
+{
+	bk_grants_forget(&a->list);
+	return (has_begun_anew(a, stored) ? bk_grants_take(&a->list, stored) :
+					    BK_OK);
 }
 
 static void
@@ -267,7 +287,7 @@ on_narrowed(void *arg, const struct bk_admitted_key *k)
 {
 	struct bk_admitted *stored = arg;
 
-	stored->created_ms = NOT_STORED;
+	stored->version = NOT_STORED;
 	bk_log(BK_LOG_NOTICE,
 	    "reduces the rights of %s to '%s', because the restored metadata gives it more than this server's saved list",
 	    k->name, k->rights);
@@ -278,9 +298,10 @@ on_narrowed(void *arg, const struct bk_admitted_key *k)
 static enum bk_status
 narrow_restored(struct bk_admission *a, struct bk_admitted *stored)
 {
-	enum bk_status status =
-	    bk_admitted_narrow(&a->list, stored, NULL, NULL);
+	enum bk_status status = accept_grants(a, stored);
 
+	if (status == BK_OK)
+		status = bk_admitted_narrow(&a->list, stored, NULL, NULL);
 	return (status == BK_OK ?
 		bk_admitted_narrow(stored, &a->list, on_narrowed, stored) :
 		status);
@@ -289,15 +310,23 @@ narrow_restored(struct bk_admission *a, struct bk_admitted *stored)
 /* Only a revocation removes a key, so a store that lacks a known key has gone back in time.
  * Bookies and hubs may be on any machine, and therefore restore only revocations. */
 static enum bk_status
-add_known(void *arg, struct bk_admitted *stored)
+add_known(const struct bk_admission *a, struct bk_admitted *stored)
 {
-	const struct bk_admission *a = arg;
-
-	if (a->list.created_ms == NOT_STORED &&
-	    bk_admitted_narrow(stored, &a->list, NULL, NULL) != BK_OK)
-		return (BK_ENOMEM);
 	return (a->is_gate ? bk_admitted_merge(stored, &a->list) :
 			     bk_admitted_take_revocations(stored, &a->list));
+}
+
+/* The stored list may have changed again since the daemon narrowed it. */
+static enum bk_status
+write_back(void *arg, struct bk_admitted *stored)
+{
+	struct bk_admission *a = arg;
+
+	if (a->list.version == NOT_STORED &&
+	    (accept_grants(a, stored) != BK_OK ||
+		bk_admitted_narrow(stored, &a->list, NULL, NULL) != BK_OK))
+		return (BK_ENOMEM);
+	return (add_known(a, stored));
 }
 
 /* Enforce the stored list together with what this daemon knows, and store what the list
@@ -313,11 +342,17 @@ adopt(struct bk_admission *a)
 	bk_meta_sync(a->tree.meta, a->tree.root, bk_meta_ignore, NULL);
 	status = bk_admitted_read(&a->tree, &fresh);
 	nrevoked = fresh.nrevoked;
+	a->version = fresh.version;
 	if (status == BK_OK && may_be_restored(a, &fresh))
 		status = narrow_restored(a, &fresh);
 	/* A daemon that finds no list must still recognize one that is restored later. */
 	if (status == BK_ENONODE)
-		fresh.created_ms = NOT_STORED;
+		fresh.version = NOT_STORED;
+	/* The old origin decides which grants are new, until the narrowed list is stored. */
+	if (fresh.version == NOT_STORED) {
+		fresh.created_ms = a->list.created_ms;
+		fresh.restores = a->list.restores;
+	}
 	if (status == BK_OK || status == BK_ENONODE)
 		status = bk_admitted_take_revocations(&fresh, &a->list);
 	nkeys = fresh.nkeys;
@@ -336,8 +371,8 @@ adopt(struct bk_admission *a)
 	if ((status = enforce(a)) != BK_OK)
 		return (status);
 	if (a->list.nrevoked > nrevoked || a->list.nkeys > nkeys ||
-	    a->list.created_ms == NOT_STORED) {
-		status = bk_admitted_update(&a->tree, add_known, a, &fresh);
+	    a->list.version == NOT_STORED) {
+		status = bk_admitted_update(&a->tree, write_back, a, &fresh);
 		bk_admitted_fini(&fresh);
 	}
 	return (status);

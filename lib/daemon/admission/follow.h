@@ -4,8 +4,8 @@
  * The daemon closes the connections of a key that is revoked or whose rights change,
  * and then confirms the list's version. It writes back any revocation that it knows
  * and that the store has lost, and a gate also any key. After a restore, it also withdraws
- * the rights that its own list does not give. While the store is unreachable, the last list
- * applies, except at a gate, which has nothing to serve then.
+ * the rights that its own list does not give, unless they were granted since. While the store
+ * is unreachable, the last list applies, except at a gate, which has nothing to serve then.
  */
 #ifndef BK_ADMISSION_FOLLOW_H
 #define BK_ADMISSION_FOLLOW_H

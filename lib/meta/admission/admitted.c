@@ -82,6 +82,25 @@ bk_admitted_add(struct bk_admitted *l, const char *name,
 	return (BK_OK);
 }
 
+enum bk_status
+bk_admitted_set_rights(struct bk_admitted *l, const char *name,
+    const char *rights, bool is_granted)
+{
+	for (size_t i = 0; i < l->nkeys; i++) {
+		struct bk_admitted_key *k = &l->keys[i];
+		char *copy;
+
+		if (strcmp(k->name, name) != 0)
+			continue;
+		if ((copy = strdup(rights)) == NULL)
+			return (BK_ENOMEM);
+		free(k->rights);
+		k->rights = copy;
+		k->is_granted = is_granted;
+	}
+	return (BK_OK);
+}
+
 /* Record a revocation, and remove the key from the admitted ones. */
 static enum bk_status
 revoke_key(struct bk_admitted *l, struct bk_admitted_key k)
@@ -215,8 +234,12 @@ bk_admitted_merge(struct bk_admitted *l, const struct bk_admitted *saved)
 		if (!bk_admitted_is_revoked(l, k->key) &&
 		    bk_admitted_find(&current, k->key) == NULL &&
 		    bk_admitted_newest(&current, k->name) == NULL &&
-		    bk_admitted_overlap(&current, k->name) == NULL)
+		    bk_admitted_overlap(&current, k->name) == NULL) {
 			status = bk_admitted_add(l, k->name, k->key, k->rights);
+			if (status == BK_OK)
+				l->keys[l->nkeys - 1].is_granted =
+				    k->is_granted;
+		}
 	}
 	return (status);
 }

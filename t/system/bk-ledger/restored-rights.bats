@@ -51,13 +51,27 @@ resume_gate() {
 	stop gate
 	rm -r cluster
 	mv copy cluster
-	bk-ledger cluster restored
 	resume_gate
 	run -77 on web bk-read app.db
 	wait_until 60 has_rights 'own publish=ab max-logs=5 max-growth=1M'
 	grep -q 'reduces the rights of web' gate.log
 	set_rights read
 	has_rights 'own read'
+}
+
+@test "a gate withdraws the rights of an old copy whose version has overtaken its own" {
+	stop gate
+	cp -a cluster copy
+	resume_gate
+	set_rights monitor
+	stop gate
+	rm -r cluster
+	mv copy cluster
+	bk-ledger cluster restored
+	admit_machine db
+	bk-ledger revoke db
+	resume_gate
+	wait_until 60 has_rights 'own max-logs=5'
 }
 
 @test "a gate withdraws the rights that a load into a new store gives back" {
@@ -86,4 +100,51 @@ resume_gate() {
 	resume_gate
 	has_rights 'own admin'
 	run -1 grep reduces gate.log
+}
+
+@test "rights that were given after a load into a new store stay" {
+	bk-ledger dump >metadata
+	set_rights monitor
+	stop gate
+	rm -r cluster
+	bk-ledger load <metadata
+	bk-ledger admit --rights web read add=kv
+	# Neither a new key nor the use of the list by another command ends the grant.
+	bk-ledger admit web "$(bk-bookied --keygen next.key)"
+	admit_machine db
+	bk-ledger revoke db
+	resume_gate
+	has_rights 'own read add=kv'
+	run -1 grep reduces gate.log
+}
+
+@test "a new key does not confirm restored rights, but a new admission does" {
+	bk-ledger dump >metadata
+	set_rights monitor
+	stop gate
+	rm -r cluster
+	bk-ledger load <metadata
+	bk-ledger admit web "$(bk-bookied --keygen next.key)"
+	resume_gate
+	wait_until 60 has_rights 'own max-logs=5'
+	stop gate
+	rm -r cluster
+	bk-ledger admit web "$(bk-bookied --keygen third.key)"
+	tree-check "$BK_CLUSTER" get -bk/admitted-grants | grep -x web
+}
+
+@test "rights that were given after the return to an old copy of the store stay" {
+	stop gate
+	cp -a cluster copy
+	resume_gate
+	for right in add publish subscribe monitor; do
+		set_rights "$right"
+	done
+	stop gate
+	rm -r cluster
+	mv copy cluster
+	bk-ledger cluster restored
+	bk-ledger admit --rights web read add=kv
+	resume_gate
+	has_rights 'own read add=kv'
 }

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #define LIST "/ledgers" BK_ADMITTED_PATH
+#define GRANTS "/ledgers" BK_GRANTS_PATH
 #define ACCEPTED (-1)
 
 static char dir[200], peers[220], copy[220];
@@ -23,6 +24,8 @@ static struct bk_admission *admission;
 static enum bk_status
     refusal; /* The result of all writes, unless it is BK_OK. */
 static unsigned nwrites;
+static const char
+    *next_list; /* It is stored just before the grants are read. */
 
 static struct mem_plan
 plan(void *, const struct mem_call *call)
@@ -30,6 +33,12 @@ plan(void *, const struct mem_call *call)
 	bool writes = strstr("create set remove multi", call->op) != NULL;
 
 	nwrites += writes;
+	if (next_list != NULL && strcmp(call->path, GRANTS) == 0) {
+		mem_put(store, LIST, admitted_text(next_list));
+		mem_put(store, GRANTS,
+		    "bk-admitted-grants 1\nrestores 0\nweb\n");
+		next_list = NULL;
+	}
 	return ((struct mem_plan){.refuse = writes ? refusal : BK_OK});
 }
 
@@ -53,6 +62,17 @@ is_stored(const char *lines)
 
 	return (mem_get(store, LIST, &data, &(struct bk_node_stat){0}) &&
 	    bk_bytes_equal(data, bk_text_bytes(admitted_text(lines))));
+}
+
+static bool
+has_grants(const char *lines)
+{
+	struct bk_bytes data;
+	char text[100];
+
+	(void)snprintf(text, sizeof(text), "bk-admitted-grants 1\n%s", lines);
+	return (mem_get(store, GRANTS, &data, &(struct bk_node_stat){0}) &&
+	    bk_bytes_equal(data, bk_text_bytes(text)));
 }
 
 static void
@@ -269,11 +289,23 @@ restore_list(const char *lines, int version)
 		mem_put(store, LIST, admitted_text(lines));
 }
 
+/* Make the daemon's copy newer than the node, as if the store were an old copy. */
+static void
+advance_copy(void)
+{
+	struct bk_admitted saved;
+
+	(void)bk_admitted_load(copy, &saved);
+	bk_admitted_load_origin(copy, &saved);
+	saved.version += 10;
+	(void)bk_admitted_save_origin(copy, &saved);
+	bk_admitted_fini(&saved);
+}
+
 static void
 test_restored_rights(void)
 {
 	static const char wide[] = "key web #1 own admin\n";
-	struct bk_admitted saved;
 
 	tap_case("a restored list gives no right that the daemon's copy lacks");
 	begin("");
@@ -287,11 +319,7 @@ test_restored_rights(void)
 	ok(is_stored(wide), "a later version is not a restored one");
 	put_list("key web #1 own\n");
 	bk_admission_stop(admission);
-	(void)bk_admitted_load(copy, &saved);
-	bk_admitted_load_origin(copy, &saved);
-	saved.version += 10;
-	(void)bk_admitted_save_origin(copy, &saved);
-	bk_admitted_fini(&saved);
+	advance_copy();
 	put_list(wide);
 	start("bookie");
 	ok(is_stored("key web #1 own\n"), "in an earlier version of the node");
@@ -303,6 +331,142 @@ test_restored_rights(void)
 	start("bookie");
 	ok(is_stored(wide), "a copy of unknown origin proves no restore");
 	end();
+}
+
+static enum bk_status
+grant(void *, struct bk_admitted *l)
+{
+	return (bk_admitted_set_rights(l, "web", "own read", true));
+}
+
+static enum bk_status
+count_restore(void *, struct bk_admitted *l)
+{
+	bk_grants_forget(l);
+	l->restores++;
+	return (BK_OK);
+}
+
+static void
+update(bk_admitted_edit *edit)
+{
+	struct bk_tree tree = {.meta = meta, .root = "/ledgers"};
+	struct bk_admitted l;
+
+	is_int(bk_admitted_update(&tree, edit, NULL, &l), BK_OK, "the update");
+	bk_admitted_fini(&l);
+}
+
+static const char narrow[] = "key web #1 own\nkey db #2 own\n",
+		  restored[] = "key web #1 own admin\nkey db #2 own admin\n",
+		  granted[] = "key web #1 own read\nkey db #2 own\n";
+
+/* Leave a stopped daemon whose copy is from version 10 of the node. */
+static void
+begin_with_copy(const char *lines)
+{
+	begin("");
+	restore_list(lines, 10);
+	start("bookie");
+	bk_admission_stop(admission);
+}
+
+static void
+test_grants_in_new_node(void)
+{
+	struct bk_admitted l;
+
+	tap_case("rights that were granted after a restore stay");
+	begin_with_copy(narrow);
+	restore_list(restored, 0);
+	update(grant);
+	start("bookie");
+	ok(is_stored(granted), "and only those");
+	end();
+
+	begin_with_copy(narrow);
+	restore_list(restored, 0);
+	refusal = BK_EIO;
+	start("bookie");
+	refusal = BK_OK;
+	update(grant);
+	wait_for(2);
+	ok(is_stored(granted), "also if they precede the daemon's write");
+	end();
+
+	begin_with_copy("revoked web #1\nkey web #3 own\n");
+	restore_list("key web #1 own\n", 0);
+	update(grant);
+	start("gate");
+	ok(is_stored("revoked web #1\nkey web #3 own read\n"),
+	    "also for a newer key that a gate supplies");
+	ok(has_grants("restores 0\nweb\n"), "which keeps the grant");
+	end();
+
+	tap_case("a grant does not apply to an earlier version of the list");
+	begin_with_copy(narrow);
+	restore_list(restored, 0);
+	next_list = "key web #1 own read\n";
+	is_int(bk_admitted_read(&(struct bk_tree){.meta = meta,
+				    .root = "/ledgers"},
+		   &l),
+	    BK_OK, "the read");
+	is_int(l.nkeys, 1, "it returns the later version");
+	bk_admitted_fini(&l);
+	end();
+
+	tap_case("the grants of a deleted list do not count");
+	begin_with_copy(narrow);
+	update(grant);
+	restore_list(restored, 0);
+	start("bookie");
+	ok(is_stored(narrow), "the rights are narrowed");
+	end();
+
+	tap_case("unreadable grants do not count");
+	for (int i = 0; i < 2; i++) {
+		begin_with_copy(narrow);
+		restore_list(restored, 0);
+		mem_put(store, GRANTS,
+		    i == 0 ? "bk-admitted-grants 2\nrestores 0\nweb\n" :
+			     "bk-admitted-grants 1\nweb\nweb\n");
+		start("bookie");
+		ok(is_stored(narrow), "the rights are narrowed");
+		end();
+	}
+}
+
+static void
+test_grants_in_old_copy(void)
+{
+	tap_case("the grants in an old copy of the store do not count");
+	begin_with_copy(narrow);
+	update(count_restore);
+	start("bookie");
+	bk_admission_stop(admission);
+	advance_copy();
+	update(grant);
+	refusal = BK_EIO;
+	start("bookie");
+	bk_admission_stop(admission);
+	refusal = BK_OK;
+	start("bookie");
+	ok(is_stored(narrow), "not even after a failed write and a restart");
+	end();
+
+	tap_case("a counted restore separates old rights from new grants");
+	for (int is_ahead = 0; is_ahead < 2; is_ahead++) {
+		begin_with_copy(narrow);
+		if (is_ahead)
+			advance_copy();
+		put_list(restored);
+		update(count_restore);
+		update(grant);
+		start("bookie");
+		ok(is_stored(granted), "the daemon's version is %s",
+		    is_ahead ? "higher" : "lower");
+		end();
+	}
 }
 
 static void
@@ -336,6 +500,8 @@ main(void)
 	test_older_list("bookie");
 	test_older_list("gate");
 	test_restored_rights();
+	test_grants_in_new_node();
+	test_grants_in_old_copy();
 	test_missing_list();
 	return (tap_done());
 }

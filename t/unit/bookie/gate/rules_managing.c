@@ -67,6 +67,7 @@ static const struct rules_case cases[] = {
 	        "set 12 . > EACCESS 'admin'"}},
 	{"a refusal names a right that suffices", {
 	    "get -bk/admitted > EACCESS 'admin'; list -bk/chains > EACCESS 'monitor'",
+	    "rights add read monitor admin=*; set -bk/admitted-grants > EACCESS 'admin'",
 	    "get 13 > EACCESS which can be limited; delete 13 > EACCESS 'admin'",
 	    "rights add=app.web; set /LAYOUT > EACCESS 'add'"}},
 	{0},
