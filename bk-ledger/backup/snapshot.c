@@ -17,6 +17,7 @@
 
 #include "base/log/log.h"
 #include "meta/hub/hub_tree.h"
+#include "meta/store/undecodable.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -49,12 +50,6 @@ static const char *
 kind_of(const struct ledger_owner *o)
 {
 	return (o->is_shard ? "hub shard" : "log");
-}
-
-static bool
-is_undecodable(enum bk_status status)
-{
-	return (status == BK_EBADMETA || status == BK_ENEWER);
 }
 
 /* Record that the backup lacks the nodes of `what`. */
@@ -94,7 +89,7 @@ try_snapshot(struct snapshot *s)
 	struct ledger_owner *o = &s->owner;
 	enum bk_status status = ledger_owner_read(o, &c->s->tree);
 
-	s->fault = is_undecodable(status) ? status : BK_OK;
+	s->fault = bk_is_undecodable(status) ? status : BK_OK;
 	if (s->fault != BK_OK) {
 		ledger_owner_fini(o);
 		return (BK_OK);
@@ -264,9 +259,10 @@ snapshot_save_shards(struct catalog *c)
 	if (status == BK_OK)
 		manifest_put(&c->manifest,
 		    &(struct manifest_record){"region", "-", 0, region.data});
-	else if (is_undecodable(status))
+	else if (bk_is_undecodable(status))
 		put_undecodable(c, "the hubs' region", status);
-	if (status == BK_OK || status == BK_ENONODE || is_undecodable(status))
+	if (status == BK_OK || status == BK_ENONODE ||
+	    bk_is_undecodable(status))
 		status = bk_tree_list(t, "-bk/shards", &shards);
 	if (status == BK_OK)
 		status = save_group(c, shards.children, shards.nchildren, true);

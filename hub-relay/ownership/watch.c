@@ -5,6 +5,7 @@
  * of the shards whose nodes must be read.
  */
 #include "hub-relay/ownership/ownership_impl.h"
+#include "meta/store/undecodable.h"
 
 #include <assert.h>
 #include <bsd/string.h>
@@ -154,7 +155,7 @@ refresh(struct slot *s)
 			apply_node(s, shard.owner, shard.epoch);
 		bk_shard_fini(&shard);
 	} while (status == BK_EEXIST || (status == BK_OK && s->again));
-	if (status == BK_EBADMETA || status == BK_ENEWER)
+	if (bk_is_undecodable(status))
 		report_unreadable(s, status);
 	if (status != BK_OK) {
 		retry_later(s);

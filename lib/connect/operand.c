@@ -6,6 +6,7 @@
 #include "client/name/retention/log_remains.h"
 #include "config/opt/opt.h"
 #include "connect/overlap.h"
+#include "meta/store/undecodable.h"
 
 #include <ctype.h>
 #include <sysexits.h>
@@ -73,18 +74,12 @@ bk_operand_exists(struct bk_runtime *s, const struct bk_operand *t)
 }
 
 /* Damaged metadata is no mistake in the command, so it must not stop the other operands. */
-static bool
-is_undecodable(enum bk_status status)
-{
-	return (status == BK_EBADMETA || status == BK_ENEWER);
-}
-
 static int
 check_present(struct bk_runtime *s, const struct bk_operand *t)
 {
 	enum bk_status status = look_up(s, t);
 
-	return (is_undecodable(status) ? EX_OK : report_look_up(t, status));
+	return (bk_is_undecodable(status) ? EX_OK : report_look_up(t, status));
 }
 
 struct calls {

@@ -10,6 +10,7 @@
 #include "connect/hub_alarm.h"
 #include "connect/runtime.h"
 #include "meta/ledger/tree.h"
+#include "meta/store/undecodable.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -152,8 +153,7 @@ report(struct expiry *e, const char *name, enum bk_status status)
 			bk_log(BK_LOG_WARNING, "%s: %s", name,
 			    BK_LAST_LEDGER_SEALED);
 		e->reported_sealed = true;
-	} else if (status == BK_EBADMETA || status == BK_ENEWER ||
-	    status == BK_EVERSION) {
+	} else if (bk_is_undecodable(status) || status == BK_EVERSION) {
 		/* "bk-ledger status" reports unreadable metadata, and waiting does not
 		 * help. BK_EVERSION only means that other bookies are applying the
 		 * limits. */

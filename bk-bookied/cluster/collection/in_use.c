@@ -8,6 +8,7 @@
 #include "meta/chain/page_gap.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
+#include "meta/store/undecodable.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,8 +24,8 @@ typedef enum bk_status node_fn(const struct listing *l, struct bk_bytes data);
 static enum bk_status
 skip_unreadable(enum bk_status status)
 {
-	return (status == BK_ENONODE || status == BK_EBADMETA ||
-		    status == BK_ENEWER || status == BK_EINVAL ?
+	return (status == BK_ENONODE || bk_is_undecodable(status) ||
+		    status == BK_EINVAL ?
 		BK_OK :
 		status);
 }
