@@ -58,13 +58,19 @@ look_up(struct bk_runtime *s, const struct bk_operand *t)
 	return (status);
 }
 
+int
+bk_operand_fail(const struct bk_operand *t, enum bk_status status)
+{
+	if (t->failure != NULL)
+		*t->failure = status;
+	return (bk_runtime_fail(status, "%s%s", t->is_name ? "" : "ledger ",
+	    t->text));
+}
+
 static int
 report_look_up(const struct bk_operand *t, enum bk_status status)
 {
-	if (status == BK_OK)
-		return (EX_OK);
-	return (bk_runtime_fail(status, "%s%s", t->is_name ? "" : "ledger ",
-	    t->text));
+	return (status == BK_OK ? EX_OK : bk_operand_fail(t, status));
 }
 
 int
@@ -89,13 +95,21 @@ struct calls {
 	bk_operand_fn *fn;
 };
 
+static struct bk_operand
+operand_at(const struct calls *c, int i)
+{
+	struct bk_operand t = bk_operand_require(c->operands[i]);
+
+	t.nlater = c->n - 1 - i;
+	return (t);
+}
+
 static int
 call(void *arg, int i)
 {
 	const struct calls *c = arg;
-	struct bk_operand t = bk_operand_require(c->operands[i]);
+	struct bk_operand t = operand_at(c, i);
 
-	t.nlater = c->n - 1 - i;
 	return (c->fn(c->s, &t));
 }
 
@@ -209,14 +223,15 @@ select_operand(void *arg, int i)
 {
 	struct selection *chosen = arg;
 	char *text = chosen->operands[i];
-	struct bk_operand t = bk_operand_require(text);
-	int code = call(&chosen->checks, i);
+	struct bk_operand t = operand_at(&chosen->checks, i);
+	enum bk_status failure = BK_OK;
+	int code;
 
+	t.failure = &failure;
+	code = chosen->checks.fn(chosen->checks.s, &t);
 	if (code == EX_NOINPUT && can_skip(chosen->checks.s, &t))
 		return (EX_OK);
-	if (code == bk_status_exit(BK_EBADMETA) ||
-	    (code == bk_status_exit(BK_ENEWER) && chosen->checks.s != NULL &&
-		look_up(chosen->checks.s, &t) == BK_ENEWER)) {
+	if (bk_is_undecodable(failure)) {
 		chosen->damage = code;
 		return (EX_OK);
 	}

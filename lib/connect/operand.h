@@ -16,6 +16,8 @@ struct bk_operand {
 	int64_t ledger_id; /* Used only if is_name is false. */
 	/* The number of operands after this one. Only bk_operands_*() set it. */
 	int nlater;
+	/* Where bk_operand_fail() stores its status, or NULL. */
+	enum bk_status *failure;
 };
 
 /* Return false if text is neither a ledger id nor a valid log name. */
@@ -23,6 +25,9 @@ bool bk_operand_parse(const char *text, struct bk_operand *t);
 /* Like bk_operand_parse(), but exit with a usage error for an invalid operand.
  * Warn once about a name that contains a byte order mark. */
 struct bk_operand bk_operand_require(const char *text);
+
+/* Report a failure with the log or ledger, and return an exit status. */
+int bk_operand_fail(const struct bk_operand *t, enum bk_status status);
 
 /* Checks or changes one log or ledger. Reports any failure, and returns an exit
  * status. */
@@ -51,8 +56,9 @@ int bk_operands_check_misplaced(struct bk_runtime *s, char *const *operands,
     int n);
 /* Like bk_operands_check(), for a removal, and with overlapping calls. Move the
  * operands to be removed to the front, and set *n to their number. A missing operand is
- * left out and makes the result EX_NOINPUT. One with undecodable metadata is left out too,
- * with the exit status of its check. Any other failure sets *n to 0. */
+ * left out and makes the result EX_NOINPUT. If the check reports undecodable metadata with
+ * bk_operand_fail(), the operand is left out too, and the result is the check's exit status.
+ * Any other failure sets *n to 0. */
 int bk_operands_check_removal(struct bk_runtime *s, char **operands, int *n,
     bk_operand_fn *check);
 
