@@ -31,6 +31,13 @@ int operands_select(struct operands *list, struct bk_runtime *s,
 int operands_match(struct operands *list, struct bk_runtime *s,
     const struct bk_opt_list *patterns);
 void operands_fini(struct operands *list);
+/* Report the result of changing a log, and return an exit status. `is_matched` means that the
+ * user has not named the log. It is then no error if the log has been deleted meanwhile. */
+int operand_report_change(const char *name, enum bk_status status,
+    bool is_matched);
+/* Do the same for a listing, which also omits a matched log that this key may not see. */
+int operand_report_listing(const char *name, enum bk_status status,
+    bool is_matched);
 /* Exit with a usage error if a pattern is empty, and warn about foreign syntax. */
 void operand_check_patterns(const struct bk_opt_list *patterns);
 

@@ -14,7 +14,6 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 #include "bk-ledger/common/ownership.h"
-#include "bk-ledger/common/store_error.h"
 #include "bk-ledger/ledgers/disk_usage.h"
 
 #include "base/array.h"
@@ -313,8 +312,7 @@ put_totals(struct rows *o, struct usage_list *sh)
 	}
 }
 
-/* Collect the ledgers of a named log, or all ledgers if name is NULL. A log that only matched a
- * pattern may have been deleted since. */
+/* Collect the ledgers of a named log, or all ledgers if name is NULL. */
 static int
 gather(struct usage_list *sh, const char *name, bool is_matched)
 {
@@ -327,12 +325,9 @@ gather(struct usage_list *sh, const char *name, bool is_matched)
 		status = named_log_ledger_ids(sh->s, name, &ids, &n);
 	else
 		status = ledger_list_all(sh->s, &ids, &n);
-	if (status != BK_OK && is_matched &&
-	    store_error(status, SKIP_FORBIDDEN) == BK_OK)
-		return (EX_OK);
 	if (status != BK_OK)
-		return (bk_runtime_fail(status, "%s",
-		    name != NULL ? name : "ledgers"));
+		return (operand_report_listing(name != NULL ? name : "ledgers",
+		    status, is_matched));
 	if (!opt.disk && n >= BK_GROUPS_WORTHWHILE)
 		add_logs(sh, name, ids, &n);
 	code = ledger_read_each(sh->s, ids, n, add_ledger, sh);

@@ -3,7 +3,6 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/store_error.h"
 #include "bk-ledger/ledgers/contents.h"
 #include "bk-ledger/ledgers/index_usage.h"
 
@@ -197,8 +196,7 @@ needed_detail(const struct rows *o)
 	return (CONTENTS_LIST);
 }
 
-/* The first `ngiven` names are operands. The others come from the metadata store, so it is
- * no error if such a log has been deleted meanwhile, or is hidden from this key. */
+/* The first `ngiven` names are operands. The others come from the metadata store. */
 static int
 list_logs(struct bk_runtime *s, const char *const *names, size_t n,
     size_t ngiven)
@@ -219,13 +217,11 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n,
 		code = bk_runtime_fail(status, "cannot examine the named logs");
 	reveal_index_columns(logs, n);
 	for (struct log *l = logs; l < logs + n; l++) {
-		bool is_skipped = l >= logs + ngiven && l->status != BK_OK &&
-		    store_error(l->status, SKIP_FORBIDDEN) == BK_OK;
-
-		if (status == BK_OK && !is_skipped) {
+		if (status == BK_OK) {
 			one = l->status == BK_OK ?
 			    put_log(o, l) :
-			    bk_runtime_fail(l->status, "%s", l->name);
+			    operand_report_listing(l->name, l->status,
+				l >= logs + ngiven);
 			code = one != EX_OK ? one : code;
 		}
 		contents_fini(&l->contents);

@@ -163,15 +163,10 @@ needs_preview(void)
 /* The number of logs that only a pattern has selected. They follow the operands. */
 static int nmatched;
 
-/* A log that only matched a pattern may have been deleted since. */
 static int
 exit_status(const struct bk_operand *t, enum bk_status status)
 {
-	bool is_matched = t->nlater < nmatched;
-
-	if (status == BK_OK || (status == BK_ENONAME && is_matched))
-		return (EX_OK);
-	return (bk_runtime_fail(status, "%s", t->text));
+	return (operand_report_change(t->text, status, t->nlater < nmatched));
 }
 
 static int
