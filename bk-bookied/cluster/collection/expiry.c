@@ -1,7 +1,6 @@
 /* expiry.c - the passes that apply the retention limits of named logs. */
 #include "bk-bookied/cluster/collection/expiry.h"
 
-#include "base/array.h"
 #include "base/backoff.h"
 #include "base/log/log.h"
 #include "client/clock/age_clock.h"
@@ -12,6 +11,7 @@
 #include "meta/ledger/tree.h"
 #include "meta/store/undecodable.h"
 
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -43,9 +43,8 @@ struct expiry {
 	uint64_t store_session;
 	int64_t connected;
 	int64_t quiet, quiet_until;
-	/* The logs that have failed since the quiet time began. */
-	char **failed_logs;
-	size_t nfailed;
+	/* The names of the logs that have failed since the quiet time began; see tsearch(3). */
+	void *failed_logs;
 	bool reported_outage;
 	bool reported_sealed;
 	bool reported_jump;
@@ -65,11 +64,16 @@ has_limits(const struct bk_chain *c)
 	    c->undeleted > 0);
 }
 
+static int
+by_name(const void *a, const void *b)
+{
+	return (strcmp(a, b));
+}
+
 static enum bk_expire_level
 level_of(const struct expiry *e, const char *name)
 {
-	return (
-	    bk_is_among(name, (const char *const *)e->failed_logs, e->nfailed) ?
+	return (tfind(name, &e->failed_logs, by_name) != NULL ?
 		BK_EXPIRE_METADATA :
 		e->level);
 }
@@ -77,9 +81,7 @@ level_of(const struct expiry *e, const char *name)
 static void
 forget_failures(struct expiry *e)
 {
-	while (e->nfailed > 0)
-		free(e->failed_logs[--e->nfailed]);
-	free(e->failed_logs);
+	tdestroy(e->failed_logs, free);
 	e->failed_logs = NULL;
 	e->reported_outage = false;
 }
@@ -89,15 +91,15 @@ static void
 note_failure(struct expiry *e, const char *name, enum bk_status status)
 {
 	bool is_outage = status == BK_EUNREACHABLE || status == BK_ETIMEOUT;
+	char *copy = strdup(name);
 
 	if (!is_outage || !e->reported_outage)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot apply the retention limits: %s; retrying later",
 		    name, bk_status_text(status));
 	e->reported_outage |= is_outage;
-	if (BK_ARRAY_GROW(e->failed_logs, e->nfailed) == 0 &&
-	    (e->failed_logs[e->nfailed] = strdup(name)) != NULL)
-		e->nfailed++;
+	if (copy != NULL && tsearch(copy, &e->failed_logs, by_name) == NULL)
+		free(copy);
 }
 
 static enum bk_status
@@ -232,7 +234,7 @@ run_pass(struct expiry *e, bool is_first)
 		bk_log(BK_LOG_WARNING, BK_CLOCK_JUMP_WARNING,
 		    (long long)(e->delay_ms / 1000));
 	e->reported_jump = e->delay_ms > 0;
-	if (!is_quiet && e->nfailed > 0)
+	if (!is_quiet && e->failed_logs != NULL)
 		e->quiet_until = bk_meta_now(meta) +
 		    bk_backoff(&e->quiet, QUIET_MIN, QUIET_MAX);
 	else if (!is_quiet)
