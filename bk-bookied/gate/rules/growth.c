@@ -4,14 +4,13 @@
 #include "base/text/quantity.h"
 #include "bk-bookied/gate/rules/rules_impl.h"
 #include "client/ledger/parked.h"
+#include "meta/zk/zk_limits.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #define DAY (86400 * BK_SECOND)
-/* ZooKeeper needs about this much memory for a node, besides its path and data. */
-#define NODE_OVERHEAD 512
 #define RESERVE_MIN (64 << 10)
 /* A ledger is closed only once, so a close that adds at most this much is never refused. */
 #define PLAIN_CLOSE 256
@@ -99,7 +98,7 @@ static void
 add_operation(struct change *change, const struct bk_tree *tree,
     const struct bk_meta_op *op, const struct bk_node *stored)
 {
-	int64_t node = NODE_OVERHEAD + (int64_t)strlen(op->path);
+	int64_t node = BK_ZK_NODE_OVERHEAD + (int64_t)strlen(op->path);
 	int64_t bytes = -(int64_t)stored->data.len;
 
 	if (op->kind == BK_OP_CREATE)

@@ -18,6 +18,8 @@
  * sends all these paths in one packet, which must not exceed the server's size
  * limit. */
 #define BK_ZK_WATCH_BYTES (500U << 10)
+/* The memory that a server needs for a node, besides its path and data. */
+#define BK_ZK_NODE_OVERHEAD 700
 
 struct bk_zk_ephemeral;
 
