@@ -33,7 +33,7 @@ static struct {
 	size_t n;
 } names;
 
-/* What has kept a ledger from being recognized as unused. */
+/* The unreadable metadata that may have hidden an orphan. */
 static struct {
 	bool lacks_name;
 	enum bk_status shard_status;
@@ -104,7 +104,7 @@ ownership_chain_is_orphan(struct bk_runtime *s, int64_t chain_id)
 int
 ownership_report_doubts(int code)
 {
-	if (store_error(doubts.shard_status, SKIP_FORBIDDEN) != BK_OK)
+	if (doubts.shard_status != BK_OK)
 		code = bk_runtime_fail(doubts.shard_status, "shard %" PRId64,
 		    doubts.shard);
 	return (doubts.lacks_name ? ownership_report_names(code) : code);
@@ -143,7 +143,7 @@ ownership_find_shard(struct bk_runtime *s, int64_t ledger_id,
 		return (NULL);
 	read_shard(s, number);
 	in_use = last.status != BK_OK && last.status != BK_ENONODE;
-	if (in_use) {
+	if (store_error(last.status, SKIP_FORBIDDEN) != BK_OK) {
 		doubts.shard_status = last.status;
 		doubts.shard = number;
 	}

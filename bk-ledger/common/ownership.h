@@ -41,8 +41,8 @@ int ownership_report_names(int code);
  * `chain_id`. Return false if the id of any named log cannot be read. */
 bool ownership_chain_is_orphan(struct bk_runtime *s, int64_t chain_id);
 
-/* Report the unreadable metadata because of which a ledger has counted as in use. Return an
- * exit status, which is `code` if there was none. */
+/* A ledger counts as in use if the metadata of its possible owner is unreadable. Report such
+ * metadata, and return an exit status, which is `code` if there was none. */
 int ownership_report_doubts(int code);
 
 #endif
