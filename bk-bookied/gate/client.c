@@ -110,7 +110,8 @@ void
 gate_client_dismiss(struct gate_client *c, enum bk_status status)
 {
 	struct gate *gate = c->gate;
-	bool is_outage = gate->host == 0;
+	bool is_outage =
+	    gate->host == 0; /* The gate has lost its own session too. */
 	const char *why;
 
 	if (gate->is_embedded || c->session == NULL) {

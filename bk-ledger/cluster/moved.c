@@ -318,8 +318,8 @@ finish(struct move *m, const char *uri, int32_t version)
 	if ((code = mark(m->old, uri, version)) == EX_OK &&
 	    (status = confirm_copy(m)) != BK_OK)
 		bk_log(BK_LOG_WARNING,
-		    "cluster %s: cannot update the open ledgers: %s; the move is "
-		    "complete, but those that are empty may be reported as lost",
+		    "cluster %s: cannot record that this is a move: %s; the move is "
+		    "complete, but empty or recently deleted ledgers may be reported as lost",
 		    uri, bk_status_brief(status));
 	return (code);
 }

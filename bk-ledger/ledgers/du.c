@@ -335,7 +335,8 @@ gather(struct usage_list *sh, const char *name, bool is_matched)
 	return (sh->failed ? bk_runtime_fail(BK_ENOMEM, "ledgers") : code);
 }
 
-/* Only an open ledger's last entry tells how much a bookie that has not reported stores. */
+/* The estimate in a share comes from the metadata, which lacks the length of an open ledger.
+ * Such a share is therefore estimated from the measured length. */
 static void
 add_share(struct usage *ledger, const struct disk_share *share)
 {
