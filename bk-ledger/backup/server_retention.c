@@ -19,7 +19,8 @@ server_retention_applies(const struct bk_runtime *s)
 }
 
 /* A user's own file counts only for that user's private cluster. Otherwise a restore would
- * impose a personal limit on all writers. */
+ * impose a personal limit on all writers. bk_config_next() cannot be used, because a personal
+ * line would hide the server's. */
 static const char *
 setting(const char *name)
 {
@@ -27,6 +28,8 @@ setting(const char *name)
 
 	for (const struct bk_config_entry *e = bk_config_entries(); e != NULL;
 	     e = e->next) {
+		bool is_for_writers =
+		    *e->scope == '\0' || strcmp(e->scope, "bk-add") == 0;
 		bool is_personal =
 		    e->origin == BK_FROM_USER && bk_common.cluster != NULL;
 		bool is_less_specific = found != NULL &&
@@ -34,7 +37,7 @@ setting(const char *name)
 		    *e->scope == '\0';
 
 		if (strcmp(e->setting->name, name) == 0 &&
-		    bk_config_applies(e, "bk-add") && !is_personal &&
+		    e->line.value != NULL && is_for_writers && !is_personal &&
 		    !is_less_specific)
 			found = e;
 	}

@@ -80,6 +80,25 @@ new_logs_get() {
 	[[ $store = local || $output = *"'keep-time 1h'"* ]]
 }
 
+@test "a user's own limit does not hide the server's default from a backup" {
+	mkdir -p etc/bk "$XDG_CONFIG_HOME/bk"
+	cp server.conf etc/bk/config
+	echo 'keep-time 5min' >"$XDG_CONFIG_HOME/bk/config"
+	env -u BK_CONFIG unshare -Urm sh -c 'mount --bind etc /etc && exec bk-ledger backup saved'
+	rm "$XDG_CONFIG_HOME/bk/config"
+	replace_server
+	run -0 bk-ledger restore saved
+	[[ $output = *"'keep-time 1h'"* ]] || fail "the default is lost: $output"
+}
+
+@test "a backup ignores a limit that lacks a value" {
+	echo keep-time | cat server.conf - >bare.conf
+	BK_CONFIG=bare.conf bk-ledger backup saved
+	replace_server
+	run -0 bk-ledger restore saved
+	[[ $output = *"'keep-time 1h'"* ]]
+}
+
 @test "an invalid node of defaults limits nothing" {
 	replace_server
 	bk-ledger admit web7 "$(rm web7.key && new_machine web7)"
