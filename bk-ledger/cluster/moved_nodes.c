@@ -3,6 +3,7 @@
 
 #include "bk-ledger/common/last_backup.h"
 
+#include "meta/ledger/default_retention.h"
 #include "meta/ledger/tree.h"
 #include "meta/underrep/underrep.h"
 
@@ -13,7 +14,7 @@
 static const char *const subtrees[] = {BK_UNDERREP_DELAY, BK_UNDERREP_UNTIL,
     BK_UNDERREP_DISABLE, BK_FORCED_PATH, "-bk/orders", "-bk/renamed",
     "-bk/restored", LAST_BACKUP_PATH, FAILED_BACKUP_PATH,
-    INCOMPLETE_BACKUP_PATH, NULL};
+    INCOMPLETE_BACKUP_PATH, BK_DEFAULT_RETENTION_PATH, NULL};
 
 /* Data that the new cluster has stored is newer, and stays. */
 static enum bk_status

@@ -330,3 +330,10 @@ expect_kept() {
 	[ "$(bk-ledger cluster -o '%d %R')" = '10800 off' ]
 	wait_until 60 sh -c 'bk-ledger bookies | grep read-only'
 }
+
+@test "the default retention that a restore has left survives the move" {
+	echo 'keep-time 30d' | tree-check "$old" put -bk/default-retention
+	stop b1
+	move
+	[ "$(tree-check "$new" get -bk/default-retention)" = 'keep-time 30d' ]
+}
