@@ -10,16 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TERM_KEY "bk.term"
 #define MESSAGES_KEY "bk.messages"
-#define TERM_SIZE 40
-
-static size_t
-term_text(const struct bk_shard_term *t, char text[TERM_SIZE])
-{
-	return ((size_t)snprintf(text, TERM_SIZE, "%" PRIu64 "-%016" PRIx64,
-	    t->epoch, t->owner));
-}
 
 struct bk_ledger_params
 ledger_params(const struct bk_client *c)
@@ -57,7 +48,7 @@ ledger_create(struct bk_client *c, const struct claim *claim, uint64_t messages,
 {
 	const struct bk_shard *node = claim_at(claim);
 	char shard_key[] = BK_SHARD_KEY, shard[12];
-	char term_key[] = TERM_KEY, term[TERM_SIZE];
+	char term_key[] = BK_TERM_KEY, term[BK_TERM_SIZE];
 	char count_key[] = MESSAGES_KEY, count[24];
 	struct bk_custom custom[] = {{shard_key, (uint8_t *)shard, 0},
 	    {term_key, (uint8_t *)term, 0}, {count_key, (uint8_t *)count, 0}};
@@ -67,7 +58,8 @@ ledger_create(struct bk_client *c, const struct claim *claim, uint64_t messages,
 	p.ncustom = messages > 0 ? 3 : 2;
 	custom[0].len = (size_t)snprintf(shard, sizeof(shard), "%" PRIu32,
 	    claim_shard(claim));
-	custom[1].len = term_text(&node->terms[node->nterms - 1], term);
+	custom[1].len =
+	    bk_shard_term_text(&node->terms[node->nterms - 1], term);
 	custom[2].len =
 	    (size_t)snprintf(count, sizeof(count), "%" PRIu64, messages);
 	return (bk_writer_create(c, &p, events, arg, writer));
@@ -89,15 +81,15 @@ bool
 ledger_is_orphan(const struct claim *claim, int64_t ledger_id,
     const struct bk_ledger_meta *m)
 {
-	const struct bk_custom *term = bk_ledger_meta_custom(m, TERM_KEY);
+	const struct bk_custom *term = bk_ledger_meta_custom(m, BK_TERM_KEY);
 	const struct bk_shard *node = claim_at(claim);
-	char text[TERM_SIZE];
+	char text[BK_TERM_SIZE];
 
 	for (size_t i = 0; i < node->nledgers; i++)
 		if (node->ledgers[i].ledger_id == ledger_id)
 			return (false);
 	for (size_t i = 0; term != NULL && i + 1 < node->nterms; i++)
-		if (term_text(&node->terms[i], text) == term->len &&
+		if (bk_shard_term_text(&node->terms[i], text) == term->len &&
 		    memcmp(text, term->value, term->len) == 0)
 			return (true);
 	return (false);

@@ -133,6 +133,13 @@ struct bk_shard_term {
 	struct bk_shard_position before;
 };
 
+/* The key in a ledger's custom metadata that names the term in which a hub created it. */
+#define BK_TERM_KEY "bk.term"
+#define BK_TERM_SIZE 40
+/* Store that key's value for the term `t`, and return its length. */
+size_t bk_shard_term_text(const struct bk_shard_term *t,
+    char text[BK_TERM_SIZE]);
+
 /* The maximum number of ledgers in one shard. The limit keeps the list of a
  * shard's ledgers small enough for one metadata node. */
 #define BK_SHARD_LEDGERS_MAX 20000

@@ -222,6 +222,42 @@ has_expired() {
 	bk-read app | cmp - <(seq 1 10)
 }
 
+# bats test_tags=quick
+@test "an open ledger that a killed writer never listed gains copies beside the next writer" {
+	start_writer -E 1 -W 1 -A 1 app
+	add 1 10
+	chain=$(bk-ledger dump | awk '$1 == "chain" { print $2 }')
+	left=$(bk-ledger create -E 1 -W 1 -A 1 --property bk.name=app --property "bk.chain=$chain")
+	add_bookies b2
+	# A writer that has not moved on may be about to list the ledger.
+	suspend_process writer
+	run -75 bk-ledger replicate --copies 2 --grace 1s "$left"
+	kill -CONT "${pid[writer]}"
+	bk-ledger replicate --copies 2 "$left"
+	bk-ledger list -o '%l %W\n' | grep -x "$left 2"
+	add 11 20
+	end_writer
+	bk-read app | cmp - <(seq 1 20)
+	run -1 grep -i fenced writer.log
+}
+
+# bats test_tags=quick
+@test "an open ledger of a shard is recovered only if another term has created it" {
+	start_hub h1 --shards 1 -E 1 -W 1 -A 1
+	hub-sub -s me -c 0 jobs
+	hub-pub -m job jobs
+	current=$(bk-ledger list -o '%l\n')
+	left=$(bk-ledger create -E 1 -W 1 -A 1 --property bk.shard=0 \
+	    --property bk.term=1-0123456789abcdef)
+	add_bookies b2
+	bk-ledger replicate --copies 2 "$left"
+	bk-ledger list -o '%l %W\n' | grep -x "$left 2"
+	suspend_process h1
+	run -75 bk-ledger replicate --copies 2 --grace 1s "$current"
+	kill -CONT "${pid[h1]}"
+	[ "$(hub-sub -s me -c 1 jobs)" = job ]
+}
+
 # bats test_tags=store:local
 @test "an open ledger outside any log is left to its writer" {
 	start_writer "$(bk-ledger create -E 1 -W 1 -A 1)"
