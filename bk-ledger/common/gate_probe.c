@@ -4,6 +4,7 @@
 #include "config/keys/trust_config.h"
 #include "env/fiber.h"
 #include "loop/conn/dialer.h"
+#include "loop/core/addr.h"
 
 #include <bsd/string.h>
 #include <errno.h>
@@ -107,6 +108,15 @@ converse(const struct survey *s, struct probe *p)
 	return (BK_OK);
 }
 
+/* A relative path could not be told from a host with the name "unix". */
+static bool
+is_socket_path(const char *name)
+{
+	const char *path = bk_addr_unix_path(name);
+
+	return (path != NULL && *path == '/');
+}
+
 static enum bk_status
 probe_one(void *arg, size_t i)
 {
@@ -131,7 +141,8 @@ probe_one(void *arg, size_t i)
 	char address[sizeof("tcp://") + sizeof(p.gate->name)];
 	enum bk_status status;
 
-	(void)snprintf(address, sizeof(address), "tcp://%s", p.gate->name);
+	(void)snprintf(address, sizeof(address), "%s%s",
+	    is_socket_path(p.gate->name) ? "" : "tcp://", p.gate->name);
 	if (bk_dialer_connect_address(&p.dialer, address) == -1)
 		on_dialed(&p, errno);
 	status = converse(s, &p);

@@ -5,7 +5,7 @@
 #include "meta/gate/gate_wire.h"
 
 struct gate_state {
-	char name[300]; /* "HOST:PORT" */
+	char name[300]; /* "HOST:PORT" or "unix:/PATH" */
 	enum {
 		GATE_DOWN, /* Nothing is known about its ZooKeeper. */
 		GATE_DENIES, /* The gate works, but this key may not monitor it. */

@@ -56,6 +56,16 @@ with_free() {
 	[ "$(metric gate_up)" = 0 ]
 }
 
+@test "a gate at a Unix socket gets the request there" {
+	new_gated_cluster 2
+	stop gate
+	start gate with_ready_fd gate.ready bk-gate --listen "unix:$dir/gate.sock" --ready-fd 5
+	await_ready gate
+	gate_is_up
+	suspend_process gate
+	[ "$(metric gate_up)" = 0 ]
+}
+
 # bats test_tags=extra
 @test "a gate that starts on demand is not down" {
 	new_gated_cluster 2
