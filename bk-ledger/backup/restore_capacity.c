@@ -4,12 +4,15 @@
 #include "bk-ledger/repair/copy/repair_space.h"
 
 #include "client/core/placement.h"
+#include "env/fiber.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
 #include <sysexits.h>
 
 #define MIB (UINT64_C(1) << 20)
+#define WRITABLE_POLL (100 * BK_MS)
+#define WRITABLE_POLLS 60
 
 struct demand {
 	int ensemble_size;             /* The largest ensemble. */
@@ -58,6 +61,20 @@ usable_space(struct restore *r, uint64_t one_copy)
 		total += MIN(space, one_copy);
 	}
 	return (total);
+}
+
+enum bk_status
+restore_await_bookies(struct restore *r)
+{
+	const int needed = measure(r).ensemble_size;
+	enum bk_status status = BK_OK;
+
+	for (int i = 0; status == BK_OK && i < WRITABLE_POLLS; i++) {
+		if (bk_placement_check_writable(&r->s->client, needed) == BK_OK)
+			break;
+		status = bk_sleep(r->s->env, WRITABLE_POLL);
+	}
+	return (status);
 }
 
 enum bk_status

@@ -82,6 +82,9 @@ void restore_explain_gaps(const struct restore *r);
 /* Fail if a hub runs, or if the cluster is in use at all (restore_target.c). */
 enum bk_status restore_refuse_hubs(struct restore *r);
 enum bk_status restore_refuse_used(struct restore *r);
+/* Give bookies a few seconds to start, or to notice freed space. Call this before
+ * restore_refuse_used(), because a writer may begin meanwhile (restore_capacity.c). */
+enum bk_status restore_await_bookies(struct restore *r);
 /* Fail if too few bookies are writable, or they lack space (restore_capacity.c). */
 enum bk_status restore_check_capacity(struct restore *r);
 

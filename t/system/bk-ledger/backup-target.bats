@@ -72,6 +72,25 @@ accepts_writers() {
 	bk-read --raw app | cmp - data
 }
 
+is_read_only() {
+	[[ $(bk-ledger status) = *'1 up, 0 writable'* ]]
+}
+
+# bats test_tags=store:local
+@test "a restore waits for a bookie to notice that space has been freed" {
+	single_copy_cluster
+	bk-add -m 1 app
+	bk-ledger backup saved
+	replace_cluster 0
+	small_disk 64M
+	start_bookie b1 --memory 2M --journal-size 1M --ballast 0
+	head -c 58M /dev/zero >"$disk/fill" || :
+	wait_until 60 is_read_only
+	rm "$disk/fill"
+	bk-ledger restore saved
+	[ "$(bk-read app)" = 1 ]
+}
+
 # bats test_tags=quick
 @test "a restore is undone if a bookie knows a ledger by another password" {
 	single_copy_cluster
