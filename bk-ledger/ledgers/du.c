@@ -312,6 +312,18 @@ put_totals(struct rows *o, struct usage_list *sh)
 	}
 }
 
+/* Report that the cluster's ledgers cannot be listed, and return an exit status. */
+static int
+fail_to_list(const struct bk_runtime *s, enum bk_status status)
+{
+	int code = bk_runtime_fail(status, "ledgers");
+
+	if (status == BK_EACCESS && s->meta->append_only)
+		bk_log(BK_LOG_ERROR,
+		    "to measure this key's logs, run: bk-ledger du --match '*'");
+	return (code);
+}
+
 /* Collect the ledgers of a named log, or all ledgers if name is NULL. */
 static int
 gather(struct usage_list *sh, const char *name, bool is_matched)
@@ -326,8 +338,9 @@ gather(struct usage_list *sh, const char *name, bool is_matched)
 	else
 		status = ledger_list_all(sh->s, &ids, &n);
 	if (status != BK_OK)
-		return (operand_report_listing(name != NULL ? name : "ledgers",
-		    status, is_matched));
+		return (name != NULL ?
+			operand_report_listing(name, status, is_matched) :
+			fail_to_list(sh->s, status));
 	if (!opt.disk && n >= BK_GROUPS_WORTHWHILE)
 		add_logs(sh, name, ids, &n);
 	code = ledger_read_each(sh->s, ids, n, add_ledger, sh);

@@ -101,6 +101,9 @@ copies() {
 	run -77 on web bk-ledger list
 	[[ $output = *'bk-ledger list --names'* ]]
 	on web bk-ledger list --names | grep app.web
+	run -77 on web bk-ledger du
+	[[ $output = *"bk-ledger du --match '*'" ]]
+	[ "$(on web bk-ledger du --match '*' -o '%n\n')" = app.web ]
 	for right in read monitor; do
 		admit_machine "$right" "$right"
 		run -0 on "$right" bk-ledger status
