@@ -110,6 +110,20 @@ corrupt_metadata_report_absent(struct bk_runtime *s, const char *name,
 	return (bk_status_exit(BK_ENOLEDGER));
 }
 
+int
+corrupt_metadata_fail_ledger(enum bk_status status, int64_t id)
+{
+	if (status != BK_EBADMETA)
+		return (bk_runtime_fail(status, "ledger %" PRId64, id));
+	bk_log(BK_LOG_ERROR,
+	    "ledger %" PRId64
+	    ": unreadable metadata; unless a newer release wrote it, "
+	    "load a dump that has it with 'bk-ledger load', or run "
+	    "'bk-ledger delete --force %" PRId64 "', which loses its entries",
+	    id, id);
+	return (bk_status_exit(status));
+}
+
 struct log_checks {
 	struct bk_runtime *s;
 	struct bk_node names;

@@ -13,6 +13,9 @@ int corrupt_metadata_report(struct bk_runtime *s, const int64_t *ledgers,
  * was deleted on purpose. Return an exit status. */
 int corrupt_metadata_report_absent(struct bk_runtime *s, const char *name,
     int64_t id);
+/* Report a failure to read a ledger, with the remedies if its metadata is unreadable. Return
+ * an exit status. */
+int corrupt_metadata_fail_ledger(enum bk_status status, int64_t id);
 /* Overwrite a corrupt metadata node with `data` from a backup. `kind` is the
  * node type as "bk-ledger dump" prints it. Return BK_EEXIST, and change
  * nothing, if the stored node is intact or the new data is corrupt too. */

@@ -357,8 +357,7 @@ report_ledger(struct checking *k, const struct slot *slot,
 		/* The ledger was deleted after it was listed. */
 		return (EX_OK);
 	if (status != BK_OK)
-		return (bk_runtime_fail(status, "ledger %lld",
-		    (long long)slot->ledger_id));
+		return (corrupt_metadata_fail_ledger(status, slot->ledger_id));
 	/* An index is only a hint, so its faults count only if it is an operand. */
 	if (!k->must_exist && bk_index_chain_id(&slot->result->meta) >= 0)
 		return (EX_OK);

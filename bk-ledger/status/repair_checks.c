@@ -100,6 +100,15 @@ judge_result(struct bk_runtime *s, enum bk_status status,
 	return (status == BK_ENOLEDGER ? INTACT : UNCHECKED);
 }
 
+static void
+note_corrupt(struct ensemble_need *need, int64_t id)
+{
+	(void)snprintf(need->corrupt_ledger, sizeof(need->corrupt_ledger),
+	    "%" PRId64, id);
+	(void)snprintf(need->corrupt, sizeof(need->corrupt), "ledger %" PRId64,
+	    id);
+}
+
 /* Return whether an unchecked ledger lacks only the responses of slow bookies. */
 static bool
 is_only_slow(enum bk_status status, const struct check_result *c)
@@ -250,8 +259,7 @@ check_replicas(struct survey *v)
 		checked +=
 		    verdicts[i] != UNCHECKED && verdicts[i] != CORRUPT_METADATA;
 		if (verdicts[i] == CORRUPT_METADATA)
-			(void)snprintf(v->need.corrupt, sizeof(v->need.corrupt),
-			    "ledger %" PRId64, v->ledgers[i]);
+			note_corrupt(&v->need, v->ledgers[i]);
 	}
 	free(verdicts);
 	if (status != BK_OK) {

@@ -53,6 +53,8 @@ struct ensemble_need {
 	/* The name of an object, such as "log app", whose ensemble size is
 	 * unknown because its metadata is corrupt, or "". */
 	char corrupt[BK_NAME_MAX + 32];
+	char corrupt_ledger
+	    [24]; /* The id of that object if it is a ledger, or "". */
 	/* The write quorum of the hubs' newest ledger, or 0 if they have none. */
 	int hub_copies;
 	/* Number of named logs that were not read before the deadline. */

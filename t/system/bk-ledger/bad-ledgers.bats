@@ -88,6 +88,21 @@ open_ledger() {
 }
 
 # bats test_tags=quick
+@test "the advice for an undecodable ledger leads to a complete backup without a dump" {
+	local remedy="bk-ledger delete --force ${ids[1]}"
+	corrupt_ledger "${ids[1]}"
+	names 1 "run 'bk-ledger check --deep'" bk-ledger backup backups
+	names 76 "'$remedy', which loses its entries" bk-ledger check --deep
+	names 76 "'$remedy'" bk-ledger check bad
+	run ! bk-ledger status
+	[[ $output = *'load <ledgers.dump'*$'\t'"$remedy"$'\t'*loses* ]]
+	$remedy -y
+	bk-ledger check --deep
+	bk-ledger backup backups
+	bk-ledger status
+}
+
+# bats test_tags=quick
 @test "an impossible length makes no older ledger expire" {
 	falsify "${ids[3]}" length "$int64_max"
 	names 76 "bad: ledger ${ids[3]} is not counted" bk-ledger truncate -y --size 6B bad
