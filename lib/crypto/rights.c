@@ -117,12 +117,17 @@ add_own(struct bk_rights *r, const char *host)
 	return (add_grant(r, (struct bk_grant){BK_MAY_READ, NULL, true}, NULL));
 }
 
+static const char repeated_limit[] =
+    "a limit is given twice; keep only one value";
+
 static int
-parse_limit(uint32_t *limit, char **rest)
+parse_limit(uint32_t *limit, char **rest, const char **mistake)
 {
 	char separator, *digits = bk_text_word(rest, ",", &separator);
 	size_t len = digits != NULL ? strspn(digits, "0123456789") : 0;
 
+	if (*limit != 0)
+		*mistake = repeated_limit;
 	if (len > 0 && len <= 9 && digits[len] == '\0' &&
 	    (*limit = (uint32_t)strtoul(digits, NULL, 10)) > 0)
 		return (0);
@@ -131,7 +136,7 @@ parse_limit(uint32_t *limit, char **rest)
 }
 
 static int
-parse_max_growth(struct bk_rights *r, char **rest)
+parse_max_growth(struct bk_rights *r, char **rest, const char **mistake)
 {
 	char separator, *size = bk_text_word(rest, ",", &separator);
 	const char *ignored;
@@ -142,6 +147,8 @@ parse_max_growth(struct bk_rights *r, char **rest)
 		errno = EINVAL;
 		return (-1);
 	}
+	if (r->max_growth != 0)
+		*mistake = repeated_limit;
 	r->max_growth = (uint64_t)bytes;
 	return (0);
 }
@@ -163,9 +170,10 @@ parse_right(struct bk_rights *r, const char *host, char **rest,
 	if (word != NULL && separator == '=') {
 		for (size_t i = 0; i < BK_NKEY_LIMITS; i++)
 			if (bk_text_same_name(word, key_limits[i].name))
-				return (parse_limit(&r->limits[i], rest));
+				return (
+				    parse_limit(&r->limits[i], rest, mistake));
 		if (bk_text_same_name(word, "max-growth"))
-			return (parse_max_growth(r, rest));
+			return (parse_max_growth(r, rest, mistake));
 		/* A blank directly after "=" ends the pattern. For example,
 		 * "add= read" is the right "add" with an empty pattern,
 		 * followed by the right "read". */

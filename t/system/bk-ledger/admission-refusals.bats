@@ -20,6 +20,8 @@ setup() {
 	run -64 bk-ledger admit --rights
 	run -64 bk-ledger admit web "$key" nonsense
 	run -64 bk-ledger admit web "$key" read=a,b
+	run -64 bk-ledger admit web "$key" max-logs=1 max-logs=2
+	run -64 bk-ledger admit web "$key" max-growth=1M read max-growth=2M
 	run -64 bk-ledger admit web "$key" $'read=a\tadmin'
 	run -64 bk-ledger admit web "$key" "read=$(printf 'a%.0s' {1..4000})"
 	run -64 bk-ledger revoke web db
