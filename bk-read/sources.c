@@ -185,6 +185,7 @@ start_part(void *arg, struct bk_log_ranges *part)
 	}
 	p->select.part = *part;
 	p->select.source.index = log->index;
+	p->select.source.is_matched = log->is_matched;
 	p->select.source.part = part->items[0].position;
 	p->select.last_end =
 	    part->last_size >= 0 ? whole->select.last_end : BK_END_CONFIRMED;
@@ -231,7 +232,7 @@ add_match(const struct listing *l, const char *name)
 	if (p == NULL) {
 		if ((p = add_source(all, name)) == NULL)
 			return (BK_ENOMEM);
-		p->select.matched = true;
+		p->select.source.is_matched = true;
 	} else if (p->select.deleted && !p->has_fiber) {
 		p->select.reading.done = p->select.reading.following = false;
 		p->select.window.since = p->select.o->since;

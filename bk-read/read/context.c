@@ -65,6 +65,8 @@ report_missing(void *arg, int64_t last)
 	struct fetch *f = arg;
 
 	(void)last;
+	if (reading_match_is_deleted(f->r))
+		return;
 	bk_log(BK_LOG_ERROR,
 	    "%s: entries of ledger %lld near a match were deleted or lost",
 	    f->r->source->name, (long long)f->walk.ledger_id);

@@ -201,6 +201,8 @@ reading_init_walk(struct reading *r)
 void
 report_gap(struct reading *r, int64_t lac)
 {
+	if (reading_match_is_deleted(r))
+		return;
 	reading_drain(r);
 	r->run->gap = true;
 	if (lac >= r->walk.next)

@@ -136,6 +136,20 @@ reading_progressed(struct reading *r)
 }
 
 bool
+reading_match_is_deleted(struct reading *r)
+{
+	struct bk_chain_snapshot now;
+	enum bk_status status;
+
+	if (!r->source->is_matched || r->walk.chain == NULL)
+		return (false);
+	status = bk_chain_open(&r->s->tree,
+	    bk_named_log_reader_chain(r->walk.chain)->id, &now);
+	return (status == BK_ENONODE ||
+	    (status == BK_OK && now.chain.state == BK_CHAIN_DELETED));
+}
+
+bool
 reading_retry(struct reading *r, enum bk_status status)
 {
 	if (status == BK_OK || status == BK_ENONAME ||

@@ -60,6 +60,9 @@ enum bk_status reading_wait(struct reading *r);
 enum bk_status reading_wait_or_stop(struct reading *r);
 /* Blocks for `duration` ns, or until reading is stopped. */
 void reading_sleep(struct reading *r, int64_t duration);
+/* Returns whether the open log was selected by --match and has been deleted since. Its missing
+ * entries are then no error. This blocks. */
+bool reading_match_is_deleted(struct reading *r);
 /* Returns whether to repeat a request that ended with this status. Before
  * returning true, it may sleep briefly or start the local bookies again. */
 bool reading_retry(struct reading *r, enum bk_status status);

@@ -21,6 +21,7 @@ struct source {
 	struct run *run;
 	const char *name; /* The operand, or the name that --match has found. */
 	const char *log;  /* The log's name, or NULL for a single ledger. */
+	bool is_matched;  /* The log was selected by --match. */
 	size_t index;     /* The place in the order of the sources. */
 	/* Orders the parts of a log, which share their index. It is 0 for the first. */
 	uint64_t part;

@@ -60,7 +60,7 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 void
 lookup_advise(struct selection *s)
 {
-	bool by_pattern = s->matched && s->o->npatterns == 1;
+	bool by_pattern = s->source.is_matched && s->o->npatterns == 1;
 	bool helps_where = s->o->where != NULL && where_uses_index(s->o->where);
 
 	if (s->index == NULL || s->o->follow || s->run->suggested_index ||

@@ -13,12 +13,11 @@ struct selection {
 	struct source source;
 	struct window window;
 	struct bk_walk *walk; /* The walk of `reading`. */
-	bool matched;         /* The log was selected by --match. */
 	/* True if the source was created after bk-read started. */
 	bool is_new;
 	bool reported_expired; /* Expired ledgers have been reported. */
-	bool deleted;      /* The matched log has been reported as deleted. */
-	bool bad_position; /* The position of --from is not in the log. */
+	bool deleted;          /* The matched log was deleted. */
+	bool bad_position;     /* The position of --from is not in the log. */
 	/* Whether the last ledger has unconfirmed entries, and whether its writer is dead. */
 	enum bk_ledger_end last_end;
 	/* True if reading was stopped before this log or ledger had a position

@@ -285,6 +285,8 @@ start_at_oldest(struct selection *s, const struct bk_log_ranges *p,
 		reading_advance(&s->reading, at);
 		return;
 	}
+	if (reading_match_is_deleted(&s->reading))
+		return;
 	bk_log(BK_LOG_ERROR,
 	    "%s: the ledger recorded in cursor %s no longer "
 	    "exists, so entries may be missing; reading from the "

@@ -97,7 +97,7 @@ report_deleted(void *arg)
 static enum bk_status
 reopen_name(struct selection *s)
 {
-	if (s->matched)
+	if (s->source.is_matched)
 		return (BK_ENONAME);
 	bk_log(BK_LOG_ERROR,
 	    "%s: the log was deleted or replaced; waiting for a new log "
@@ -133,7 +133,9 @@ next_ledger(void *arg, uint64_t position, struct bk_named_log_ledger *ledger)
 	do {
 		status = bk_walk_next_ledger(s->walk, position, ledger);
 		if (status == BK_ENONAME && s->o->follow_name) {
-			s->deleted = s->matched && has_expired(s, position);
+			if (s->source.is_matched && !has_expired(s, position))
+				bk_log(BK_LOG_WARNING,
+				    "%s: the log was deleted", s->source.name);
 			s->reading.caught_up = true;
 			position = 0;
 			status = reopen_name(s);
@@ -389,6 +391,16 @@ walk_ledgers(struct selection *s, const struct bk_log_ranges *p,
 	return (bk_log_loop_run(&pass.loop));
 }
 
+/* Returns whether the key has lost the right to read a log that it was following. A log
+ * that is refused from the start does not end the reading of the others. */
+static bool
+has_lost_right(const struct selection *s, enum bk_status status)
+{
+	return (status == BK_EACCESS &&
+	    (s->reading.caught_up ||
+		s->reading.filter.merge.print.position.printed));
+}
+
 static int
 report_error(struct selection *s, enum bk_status status)
 {
@@ -402,6 +414,13 @@ report_error(struct selection *s, enum bk_status status)
 			"entries, omit --from" :
 			"is not in this log or ledger");
 		return (EX_NOINPUT);
+	}
+	/* The servers do not name a log that the key may no longer see. */
+	if (has_lost_right(s, status) && s->walk->name != NULL) {
+		bk_log(BK_LOG_ERROR,
+		    "%s: permission denied; reading this log needs the right 'read=%s'",
+		    s->source.name, s->source.name);
+		return (bk_status_exit(status));
 	}
 	if (s->walk->lacks_end && !is_missing(status)) {
 		bk_log(BK_LOG_ERROR,
@@ -454,7 +473,7 @@ walk(struct selection *s, const struct cursor *at)
 	int64_t last = s->o->last;
 	enum bk_status status = bk_walk_open(s->walk);
 
-	if (is_missing(status) && s->o->wait && !s->matched) {
+	if (is_missing(status) && s->o->wait && !s->source.is_matched) {
 		bk_log(BK_LOG_INFO,
 		    "%s: does not exist yet; waiting for it to be created",
 		    s->source.name);
@@ -465,8 +484,6 @@ walk(struct selection *s, const struct cursor *at)
 	 * all regardless of -n. */
 	if (s->is_new && s->o->follow && last >= 0)
 		last = INT64_MAX;
-	if (status == BK_OK)
-		s->deleted = false;
 	if (status == BK_OK)
 		status = list_ledgers(s, &p);
 	if (status == BK_OK) {
@@ -507,14 +524,14 @@ walk_part(struct selection *s)
 	return (walk_ledgers(s, &s->part, &b));
 }
 
-/* Returns whether the key has lost the right to read a log that it was following. A log
- * that is refused from the start does not end the reading of the others. */
+/* Returns whether `status` only means that a log of --match was deleted after it was listed. */
 static bool
-has_lost_right(const struct selection *s, enum bk_status status)
+is_vanished_match(struct selection *s, enum bk_status status)
 {
-	return (status == BK_EACCESS &&
-	    (s->reading.caught_up ||
-		s->reading.filter.merge.print.position.printed));
+	if (status == BK_ENONAME)
+		return (s->source.is_matched);
+	return ((status == BK_ENOLEDGER || status == BK_EBADMETA) &&
+	    reading_match_is_deleted(&s->reading));
 }
 
 int
@@ -535,11 +552,11 @@ walk_source(struct selection *s)
 	bk_walk_close_ledger(s->walk);
 	s->interrupted =
 	    s->run->stop && s->reading.filter.at.kind == CURSOR_NONE;
-	code = status == BK_OK || s->run->stop ||
-		(s->deleted && is_missing(status)) ?
+	s->deleted = is_vanished_match(s, status);
+	code = status == BK_OK || s->run->stop || s->deleted ?
 	    EX_OK :
 	    report_error(s, status);
-	s->deleted = s->matched && is_missing(status);
+	s->deleted |= s->source.is_matched && is_missing(status);
 	bk_walk_close(s->walk);
 	/* If an outage or a lost right made this log fail under -F, stop reading all
 	 * logs and exit, so that a supervisor can restart bk-read. Otherwise the other
@@ -594,7 +611,8 @@ save_unread_source(struct selection *s)
 	}
 	code = status == BK_OK ?
 	    cursor_set(&s->run->cursors, s->source.name, at) :
-	    report_error(s, status);
+	    is_vanished_match(s, status) ? EX_OK :
+					   report_error(s, status);
 	bk_ranges_fini(&p);
 	bk_walk_close(s->walk);
 	return (code);

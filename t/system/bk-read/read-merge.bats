@@ -118,11 +118,39 @@ prints() {
 	bk-add -m new app.new
 	wait_until 60 grep -qx new reader.out
 	bk-ledger delete -y app.new
-	wait_until 60 grep -q app.new: reader.log
+	wait_until 60 grep -q 'app.new: the log was deleted' reader.log
 	add app.new 2 3
 	await reader
-	[ "$status" = 66 ]
+	[ "$status" = 0 ]
 	[ "$(xargs <reader.out)" = '1 new 2 3' ]
+}
+
+# while_blocked COMMAND ARGUMENT...: runs the shell command while the output of bk-read, which
+# gets the arguments, is blocked. Prints the last line and the exit status.
+while_blocked() {
+	{ bk-read "${@:2}" 2>errors && echo 0 || echo $?; } | {
+		read -r
+		sh -c "$1" </dev/null >/dev/null
+		tail -n 2 | cut -c 1-4 | xargs
+	}
+}
+
+# bats test_tags=quick
+@test "a log of --match that is deleted meanwhile is no error, but a truncation is" {
+	local options log
+	seq -f %0999.0f 3000 >lines
+	for options in '' -f --merge '--cursor c' '--grep .'; do
+		bk-add a.first <lines
+		for log in a.first a.next; do bk-add -m more $log; done
+		[ -n "$options" ] || for log in a.other{1..40}; do bk-add -m more "$log"; done
+		bk-add -m last z
+		# shellcheck disable=SC2086 # a list of words
+		[[ $(while_blocked "bk-ledger delete -y --match 'a.*'" --match '*' $options) = *' 0' ]]
+		prints_nothing cat errors
+	done
+	bk-add a <lines
+	for _ in {1..40}; do bk-add -m more a; done
+	[ "$(while_blocked 'bk-ledger truncate -y --count 1 a' --match '*')" = 'last 1' ]
 }
 
 @test "--wait and -F wait for the first matching log" {
