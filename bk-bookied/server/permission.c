@@ -4,6 +4,8 @@
 #include "bk-bookied/server/client.h"
 #include "meta/chain/chain.h"
 
+#include <bsd/string.h>
+
 enum {
 	ADD = BK_RIGHT_BIT(BK_MAY_ADD),
 	READ = BK_RIGHT_BIT(BK_MAY_READ),
@@ -84,6 +86,8 @@ permission_for_ledger(struct client *c, unsigned rights, int64_t ledger_id,
 		return (BK_OK);
 	if (may_see(c, owner.log))
 		why->log = owner.log;
+	else
+		why->hides_log = owner.log.len > 0;
 	return (BK_EUA);
 }
 
@@ -94,8 +98,9 @@ permission_for_intent(struct client *c, const struct bk_request *req,
 	unsigned managing = ADD | BK_RIGHT_BIT(BK_MAY_MANAGE);
 	struct bk_server_conn *peer = &c->peer;
 
-	*why = (struct refusal){bk_missing_rights(peer, ADD | READ, req->name),
-	    req->name};
+	*why = (struct refusal){.rights = bk_missing_rights(peer, ADD | READ,
+				    req->name),
+	    .log = req->name};
 	switch (req->intent) {
 	case BK_INTENT_WRITE:
 		/* The writer of a named log must also read it. */
@@ -133,6 +138,9 @@ permission_refuse(struct client *c, const struct bk_request *req,
 		resp.op = BK_OP_UNSUPPORTED;
 	if (req->version == 3 && why.rights != 0) {
 		bk_right_phrase(why.rights, why.log, phrase, sizeof(phrase));
+		if (why.hides_log)
+			(void)strlcat(phrase, " for the ledger's log",
+			    sizeof(phrase));
 		resp.body = bk_text_bytes(phrase);
 	}
 	respond(c, &resp, 0);

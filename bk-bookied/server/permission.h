@@ -13,6 +13,8 @@ struct refusal {
 	    rights; /* A set of BK_RIGHT_BIT(), or 0 if no right is named. */
 	/* The log for which they are needed, or empty. It is valid until the next check. */
 	struct bk_bytes log;
+	/* The rights are needed only for a log that the peer may not see. */
+	bool hides_log;
 };
 
 /* Check that the peer has the set `rights` for a ledger. Return BK_OK, or the error status

@@ -37,6 +37,17 @@ rights_beyond_appending(const struct bk_runtime *s, bool adds, const char *name)
 	exit_if_refused(EX_NOPERM);
 }
 
+void
+rights_to_administer(struct bk_runtime *s)
+{
+	if (!s->meta->append_only)
+		return;
+	bk_log(BK_LOG_ERROR,
+	    "cluster: permission denied; run this command on a server, or give this "
+	    "machine the right 'admin'");
+	exit_if_refused(EX_NOPERM);
+}
+
 struct request {
 	struct bk_runtime *s;
 	enum bk_intent intent;

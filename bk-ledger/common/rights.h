@@ -14,6 +14,8 @@
  * command `adds`. They are limited to the log `name`, unless that is NULL. */
 void rights_beyond_appending(const struct bk_runtime *s, bool adds,
     const char *name);
+/* Refuse such a key for a command that needs only `admin`, but without a pattern. */
+void rights_to_administer(struct bk_runtime *s);
 /* Require the rights to change each of n ledgers or named logs. */
 void rights_for_operands(struct bk_runtime *s, enum bk_intent intent,
     char *const *operands, int n);

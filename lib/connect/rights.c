@@ -126,6 +126,11 @@ report(struct bk_runtime *s, enum bk_status status, enum bk_intent intent,
 		return (bk_runtime_fail(status, "%s", object));
 	if (intent == BK_INTENT_RECOVER)
 		return (report_unreadable(s, status, object));
+	if (bk_group_advice() != NULL) {
+		bk_log(BK_LOG_ERROR, "%s: permission denied; %s", object,
+		    bk_group_advice());
+		return (EX_NOPERM);
+	}
 	bk_log(BK_LOG_ERROR,
 	    "%s: permission denied; %s must give this program the right %s%s%s",
 	    object,

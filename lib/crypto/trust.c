@@ -461,13 +461,17 @@ matches_address(const struct bk_peer_line *line, const struct bk_host *host,
 
 /* bk-server and "bk-ledger cluster credentials" give these names to the key of bk-users. */
 bool
+bk_peer_is_users(const struct bk_peer_line *line)
+{
+	return (line->kind == BK_PEER_KEY &&
+	    (strcmp(line->name, "client/users") == 0 ||
+		strcmp(line->name, "client/reader") == 0));
+}
+
+bool
 bk_peer_is_confined(const struct bk_peer_line *line)
 {
-	bool is_users = line->kind == BK_PEER_KEY &&
-	    (strcmp(line->name, "client/users") == 0 ||
-		strcmp(line->name, "client/reader") == 0);
-
-	return (line->rights.host != NULL || is_users);
+	return (line->rights.host != NULL || bk_peer_is_users(line));
 }
 
 bool

@@ -41,6 +41,8 @@ struct bk_peer_line {
 	uint64_t since;
 };
 
+/* Return whether the line has the key of the group bk-users. */
+bool bk_peer_is_users(const struct bk_peer_line *line);
 /* Return whether the peer is an admitted machine, which has `own`, or the group bk-users. */
 bool bk_peer_is_confined(const struct bk_peer_line *line);
 /* Return whether the peer may not read the entries of the hubs' ledgers even with `read`.

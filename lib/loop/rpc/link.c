@@ -189,7 +189,9 @@ explain_denial(struct bk_link *link, bool is_known, struct bk_bytes missing)
 			   "--tls-ca or --key-file, or extend the rights of "
 			   "this host's 'plain' line";
 
-	if (is_known && bk_advises_admission())
+	if (is_known && bk_group_advice() != NULL)
+		text = bk_group_advice();
+	else if (is_known && bk_advises_admission())
 		text =
 		    "this program's key lacks the right to make this "
 		    "request; 'bk-server admit' on the server sets the rights";

@@ -271,7 +271,7 @@ bk_meta_gate_open(struct bk_loop *loop, const struct bk_cluster_uri *uri,
 	*why = "out of memory";
 	if ((m = calloc(1, sizeof(*m))) == NULL)
 		return (NULL);
-	bk_advise_admission();
+	bk_advise_admission(config->trust);
 	bk_meta_queue_init(&m->q, loop);
 	m->q.base.ops = &ops;
 	m->q.base.kind = "gate";

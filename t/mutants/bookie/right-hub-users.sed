@@ -3,4 +3,4 @@
 # test: t/system/bk-gate/refusals.bats
 # case: of the keys in a peers file, only that of bk-users cannot read a hub's ledger
 # expect: expected exit code 77
-/^bk_peer_is_confined(/,/^}/s/line->kind == BK_PEER_KEY &&$/false \&\&/
+/^bk_peer_is_users(/,/^}/s/line->kind == BK_PEER_KEY &&$/false \&\&/

@@ -31,6 +31,10 @@ advice_suffices() {
 	advice_suffices 'admin add=kv read=kv' 'bk-ledger replicate kv'
 	advice_suffices 'admin add read' 'bk-ledger replicate'
 	advice_suffices 'admin add=kv read=kv' 'bk-ledger index kv'
+	advice_suffices admin 'bk-ledger index --delete kv'
+	bk-ledger admit --rights web admin=kv
+	run -77 on web bk-ledger index --delete kv
+	[[ ${#lines[@]} = 1 && $output = *"the right 'admin'" ]]
 	advice_suffices 'admin add=copy read=copy' 'bk-ledger import copy <kv.export'
 	advice_suffices 'admin read' 'bk-ledger backup backups'
 }

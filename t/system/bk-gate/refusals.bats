@@ -78,7 +78,40 @@ with_queue() {
 	two_machines
 	with_one_copy
 	answers EACCESS "load $closed" "read $b1 $db_ledger - 0"
-	grep "needs the right 'read'" raw.log
+	grep "needs the right 'read' for the ledger's log" raw.log
+}
+
+@test "a reader that loses its right names the log" {
+	new_gated_cluster
+	with_one_copy
+	admit_machine web read=app
+	mkfifo pipe
+	start writer sh -c 'exec bk-add app <pipe'
+	exec 6>pipe
+	echo first >&6
+	wait_until 60 bk-read app
+	start reader exec_on web bk-read -f app 6>&-
+	wait_until 60 grep -q first reader.out
+	bk-ledger admit --rights web
+	echo second >&6
+	exec 6>&-
+	await reader
+	[ "$status" -eq 77 ]
+	[[ $(tail -n 1 reader.log) = *"needs the right 'read=app'" ]]
+}
+
+@test "a refusal sends a member of bk-users to bk-writers" {
+	local command
+	new_gated_cluster
+	with_one_copy
+	bk-add -m line app
+	mkdir client
+	list_machine client/users read monitor
+	for command in 'bk-ledger delete -y app' 'bk-add -m x app'; do
+		# shellcheck disable=SC2086 # a list of words
+		run -77 on client/users $command --peers-file server.peers
+		[[ $output = *bk-writers* && $output != *'bk-server admit'* ]] || fail "$output"
+	done
 }
 
 @test "a hub's refusal names the rights for the topic" {
