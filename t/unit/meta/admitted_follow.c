@@ -369,6 +369,7 @@ begin_with_copy(const char *lines)
 	restore_list(lines, 10);
 	start("bookie");
 	bk_admission_stop(admission);
+	admission = NULL;
 }
 
 static void
