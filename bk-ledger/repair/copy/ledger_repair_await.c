@@ -34,7 +34,7 @@ is_of_other_term(const struct ledger_repair *r)
 	const struct bk_ledger_meta *m = &r->found->meta;
 	const struct bk_custom *term = bk_ledger_meta_custom(m, BK_TERM_KEY);
 	int64_t number = bk_ledger_meta_number(m, BK_SHARD_KEY);
-	char current[BK_TERM_SIZE];
+	char current[BK_TERM_SIZE] = "";
 	struct bk_shard shard;
 	size_t len = 0;
 

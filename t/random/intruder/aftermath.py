@@ -1,4 +1,4 @@
-"""Checks that the intruder's ledgers do not stop the protection of another machine's logs.
+"""Checks that an intruder's ledgers stop no backup or repair of another machine's logs.
 
 The cluster grows to three bookies, and the intruder leaves malformed ledgers on them.
 A backup, its restore and the repair of a killed bookie must then keep the logs of db.
