@@ -73,3 +73,12 @@ setup() {
 	run -78 bk-ledger admit web "$key"
 	prints_nothing bk-ledger admit
 }
+
+# bats test_tags=store:local
+@test "neither new rights nor a repeated admission add a key" {
+	bk-ledger admit web "$key"
+	bk-ledger admit --rights web add
+	bk-ledger admit web "$key" read
+	bk-ledger dump | awk '$1 == "admitted" { print $3 }' | base64 -d >list
+	[ "$(grep ^key list)" = "key web $key own read" ]
+}

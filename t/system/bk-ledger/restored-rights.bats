@@ -129,8 +129,11 @@ resume_gate() {
 	wait_until 60 has_rights 'own max-logs=5'
 	stop gate
 	rm -r cluster
-	bk-ledger admit web "$(bk-bookied --keygen third.key)"
-	tree-check "$BK_CLUSTER" get -bk/admitted-grants | grep -x web
+	key=$(bk-bookied --keygen third.key)
+	bk-ledger admit web "$key"
+	start_gate
+	wait_until 60 grep -qF "$key" state/admitted
+	grep -qxF "key web $key own" state/admitted
 }
 
 @test "rights that were given after the return to an old copy of the store stay" {
