@@ -88,7 +88,11 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 {
 	struct bk_ledger_meta copy;
 	struct bk_parked note;
-	bool is_newer = version > r->version;
+	/* A load starts a node's version again, but a closed ledger is never outdated. */
+	bool has_closed = m->state == BK_LEDGER_CLOSED &&
+	    r->meta.state != BK_LEDGER_CLOSED &&
+	    m->ctime_ms == r->meta.ctime_ms;
+	bool is_newer = version > r->version || has_closed;
 
 	if (m->ensemble_size != r->quorum.ensemble_size ||
 	    m->write_quorum != r->quorum.write_quorum) {
@@ -98,7 +102,7 @@ bk_reader_adopt_meta(struct bk_reader *r, const struct bk_ledger_meta *m,
 		if (!is_raised(&r->meta, m))
 			return (BK_ENOLEDGER);
 	}
-	if (version < r->version)
+	if (version < r->version && !has_closed)
 		return (BK_OK);
 	if (is_newer) {
 		if (bk_ledger_meta_copy(&copy, m) != 0)

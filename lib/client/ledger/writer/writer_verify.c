@@ -32,7 +32,7 @@ confirm_open(struct bk_writer *w)
 	const struct bk_tree *tree = w->c->tree;
 	struct bk_ledger_meta m;
 	enum bk_status status;
-	int32_t version = 0;
+	int32_t known = w->version, version = 0;
 	bool open;
 
 	/* Sync before reading the ledger's metadata, because a ZooKeeper
@@ -40,6 +40,9 @@ confirm_open(struct bk_writer *w)
 	if (bk_node_sync(tree->meta, tree->root) != BK_OK)
 		return (false);
 	status = bk_ledger_read(tree, w->ledger_id, BK_NO_WATCH, &m, &version);
+	/* After the sync, a lower version is not outdated. A load has replaced the node. */
+	if (version < known)
+		version = known;
 	if (status == BK_OK || status == BK_ENOLEDGER || status == BK_EBADMETA)
 		bk_writer_check_meta(w, status, &m, version);
 	open = status == BK_OK && w->status == BK_OK &&
