@@ -293,6 +293,9 @@ has_id(struct store *s, int64_t id)
 static void
 test_removal(struct store_fixture *f)
 {
+	struct store_add recovery = {.master_key = st_key,
+	    .recovery = true,
+	    .high_priority = true};
 	uint64_t position;
 
 	tap_case("a removed ledger loses its entries but keeps its fence");
@@ -319,8 +322,8 @@ test_removal(struct store_fixture *f)
 	is_int(st_fence(f, 30), BK_OK, "another ledger is fenced");
 	is_int(store_remove(f->store, 30), BK_OK, "the ledger is removed");
 	is_int(st_add(f, 30, 9), BK_EFENCED, "adds are still refused");
-	is_int(st_recovery_add(f, 30, 9), BK_EFENCED,
-	    "recovery adds are refused too");
+	is_int(st_add_as(f, &recovery, 30, 9, 10, 0), BK_EFENCED,
+	    "the adds of a recovery are refused too");
 	is_int(store_fence(f->store, 30, st_key, &position), BK_ENOLEDGER,
 	    "fencing it again is ENOLEDGER");
 	is_int(st_check(f, 30, 0), BK_ENOLEDGER, "reading it is ENOLEDGER");
