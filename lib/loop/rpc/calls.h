@@ -62,8 +62,8 @@ struct bk_rpc_call {
 	bool is_canceled; /* The response is only awaited for the budget. */
 	/* The request carried a ledger's master key. */
 	bool has_key;
-	bool
-	    expects_denial; /* A denial is an ordinary result, and is not logged. */
+	/* A lack of rights is an ordinary result, and is not logged. */
+	bool expects_denial;
 	TAILQ_ENTRY(bk_rpc_call) in_queue;
 	LIST_ENTRY(bk_rpc_call) by_key;
 };

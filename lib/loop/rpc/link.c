@@ -215,9 +215,9 @@ denial_status(struct bk_link *link, const struct bk_rpc_call *call,
 	bool is_known = bk_conn_peer_key(link->dialer.conn) != NULL ||
 	    bk_conn_peer_name(link->dialer.conn) != NULL;
 
-	if (call->expects_denial)
-		return (is_known ? BK_EACCESS : BK_ESASL);
 	explain_denial(link, is_known, missing);
+	if (call->expects_denial && is_known)
+		return (BK_EACCESS);
 	if (!link->denial_logged)
 		bk_log(bk_refusal_severity(BK_LOG_WARNING), "bookie %s: %s",
 		    link->peer->id, link->peer->refusal);

@@ -214,7 +214,7 @@ hub-pub: weather: permission denied" ]
 	kill -HUP "${pid[b1]}" "${pid[b2]}" "${pid[b3]}" "${pid[h1]}"
 	await reader
 	[ "$status" -eq 77 ]
-	[[ $(tail -n 1 reader.log) = 'bk-read: words: '*': permission denied' ]]
+	[[ $(tail -n 1 reader.log) = 'bk-read: words: permission denied; '*"'read=words'" ]]
 	await x
 	[ "$status" -eq 77 ]
 	[ "$(tail -n 1 x.log)" = 'hub-sub: news: x: permission denied' ]
