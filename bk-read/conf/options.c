@@ -32,6 +32,7 @@ static struct {
 	bool ignore_case, any, journal;
 	struct bk_opt_list match, exclude, find, find_from, grep, omit, where;
 	bool tally;
+	struct bk_opt_list stats;
 	int64_t count, context, length, every;
 } given = {.count = -1, .context = -1, .length = -1, .every = -1};
 
@@ -79,8 +80,10 @@ static struct bk_opt table[] = {
 	.help = "print the entries of all logs in time order"},
     {0, "tally", BK_OPT_FLAG, .value = &given.tally,
 	.help = "count entries, in all, by -o or by --every TIME"},
+    {0, "stats", BK_OPT_LIST, BK_OPT_BRIEF, &given.stats, .arg = "KEY",
+	.help = "like --tally, with the sum and percentiles of KEY"},
     {0, "every", BK_OPT_TIME, BK_OPT_BRIEF, &given.every, .arg = "TIME",
-	.help = "with --tally, count in intervals of TIME"},
+	.help = "with --tally or --stats, use intervals of TIME"},
     {'o', "format", BK_OPT_TEXT, .value = &given.print.format, .arg = "FORMAT",
 	.help = "print FORMAT for each entry: %l:%e %T{iso} %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
@@ -246,14 +249,14 @@ parse_window(struct options *o)
 
 /* Returns whether payloads go as plain text to a terminal that may show colours. */
 static bool
-may_colour(void)
+may_colour(const struct options *o)
 {
 	const char *refusal = getenv("NO_COLOR"), *term = getenv("TERM");
 	const struct bk_printer_opts *p = &given.print;
 
 	return ((refusal == NULL || *refusal == '\0') &&
 	    (term == NULL || strcmp(term, "dumb") != 0) && !p->json &&
-	    !p->framing.framed && !given.raw && !given.tally &&
+	    !p->framing.framed && !given.raw && !o->tally &&
 	    (p->format == NULL || strstr(p->format, "%s{") == NULL) &&
 	    isatty(STDOUT_FILENO));
 }
@@ -267,17 +270,53 @@ has_framing(void)
 }
 
 static void
+add_key(struct bk_opt_list *keys, const char *key)
+{
+	if (BK_ARRAY_GROW(keys->values, keys->n) == -1)
+		exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+	keys->values[keys->n++] = key;
+}
+
+static void
+parse_stats(struct options *o)
+{
+	if (given.stats.n == 0)
+		return;
+	if (given.tally)
+		bk_usage("use only one of --tally and --stats");
+	if (given.stats.n > 1)
+		bk_usage("--stats summarizes one key, so give it only once");
+	o->stats = given.stats.values[0];
+	if (*o->stats == '\0')
+		bk_usage("option --stats: the key is empty");
+}
+
+static void
+list_output_keys(struct options *o)
+{
+	const struct bk_format *format = o->printer.format;
+
+	for (size_t i = 0; format != NULL && bk_format_key(format, i) != NULL;
+	     i++)
+		add_key(&o->output_keys, bk_format_key(format, i));
+	if (o->stats != NULL)
+		add_key(&o->output_keys, o->stats);
+}
+
+static void
 parse_output(struct options *o)
 {
 	const struct bk_printer_opts *p = &given.print;
 	bool has_other_format = p->json || p->format != NULL || has_framing();
 
 	o->journal = given.journal;
-	o->tally = given.tally;
+	parse_stats(o);
+	o->tally = given.tally || o->stats != NULL;
 	if (o->tally) {
 		if (has_framing())
 			bk_usage(
-			    "--tally prints rows, so it cannot be used with -0, -d, -r or --raw; use -J");
+			    "%s prints rows, so it cannot be used with -0, -d, -r or --raw; use -J",
+			    options_tally_name(o));
 		/* -J applies to the rows, and -o to the entries that they count. */
 		o->tally_json = p->json;
 		given.print.json = false;
@@ -287,6 +326,7 @@ parse_output(struct options *o)
 	if (given.raw)
 		given.print.framing.raw = "";
 	bk_printer_configure(p, TOKENS, &o->printer);
+	list_output_keys(o);
 }
 
 static void
@@ -300,19 +340,10 @@ check_text(const char *text)
 		    "option --find: the text contains a newline; use --grep");
 }
 
-static void
-add_key(struct bk_opt_list *keys, const char *key)
-{
-	if (BK_ARRAY_GROW(keys->values, keys->n) == -1)
-		exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
-	keys->values[keys->n++] = key;
-}
-
-/* Returns the keys of --where and -o. The caller frees the array. */
+/* Returns the keys of --where, -o and --stats. The caller frees the array. */
 static struct bk_opt_list
 list_keys(const struct options *o)
 {
-	const struct bk_format *format = o->printer.format;
 	struct bk_opt_list keys = {0};
 	size_t n = 0;
 	const char *const *tested =
@@ -320,9 +351,8 @@ list_keys(const struct options *o)
 
 	for (size_t i = 0; i < n; i++)
 		add_key(&keys, tested[i]);
-	for (size_t i = 0; format != NULL && bk_format_key(format, i) != NULL;
-	     i++)
-		add_key(&keys, bk_format_key(format, i));
+	for (size_t i = 0; i < o->output_keys.n; i++)
+		add_key(&keys, o->output_keys.values[i]);
 	return (keys);
 }
 
@@ -358,7 +388,7 @@ parse_search(struct options *o)
 		free(keys.values);
 		if (o->matcher == NULL)
 			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
-		o->colours = may_colour();
+		o->colours = may_colour(o);
 		if (bk_common.verbose == 1 && given.omit.n == 0 &&
 		    isatty(STDERR_FILENO))
 			bk_log(BK_LOG_WARNING,
@@ -504,14 +534,16 @@ static void
 parse_tally(struct options *o)
 {
 	if (!o->tally && given.every >= 0)
-		bk_usage("--every needs --tally");
+		bk_usage("--every needs --tally or --stats");
 	if (!o->tally)
 		return;
 	if (o->follow)
 		bk_usage(
-		    "--tally prints its result at the end, so it cannot be used with -f or -F; to count new entries, run it repeatedly with --cursor");
+		    "%s prints its result at the end, so it cannot be used with -f or -F; to count new entries, run it repeatedly with --cursor",
+		    options_tally_name(o));
 	if (o->verify || o->context > 0)
-		bk_usage("--tally cannot be used with --context or --verify");
+		bk_usage("%s cannot be used with --context or --verify",
+		    options_tally_name(o));
 	if (given.every < 0)
 		return;
 	if (given.every == 0 || given.every % BK_MS != 0)

@@ -10,8 +10,12 @@
 struct options {
 	struct bk_printer printer; /* How to format each entry. */
 	bool journal; /* Print journal entries as journalctl does. */
-	/* --tally was given, and -J with it. `printer` then only has the format of -o. */
+	/* --tally or --stats was given, and -J with it. `printer` then only has the format
+	 * of -o. */
 	bool tally, tally_json;
+	const char *stats; /* The key of --stats, or NULL. */
+	/* The key of each %{KEY} in -o, and then that of --stats. */
+	struct bk_opt_list output_keys;
 	int64_t every; /* The value of --every in milliseconds, or 0. */
 	bool follow, follow_name, verify, recover, unconfirmed, wait, merge;
 	const char *bookie; /* Read only from this bookie, unless NULL. */
@@ -59,5 +63,12 @@ void options_parse(struct options *o, int argc, char **argv);
 /* Returns true and sets *ledger_id if the operand is a ledger id, or returns false
  * if it is a log name. Exits with a usage error if it is neither. */
 bool options_parse_source(const char *source, int64_t *ledger_id);
+
+/* Returns the option that has set o->tally, for messages. */
+static inline const char *
+options_tally_name(const struct options *o)
+{
+	return (o->stats != NULL ? "--stats" : "--tally");
+}
 
 #endif

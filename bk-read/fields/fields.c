@@ -5,7 +5,6 @@
  */
 #include "bk-read/fields/fields_impl.h"
 
-#include "base/array.h"
 #include "base/text/prefix.h"
 
 #include <stdlib.h>
@@ -54,22 +53,6 @@ fields_new(const struct field_options *o, const char *const *keys, size_t n)
 			k->access++;
 	}
 	groups_compile(f);
-	return (f);
-}
-
-struct fields *
-fields_of_format(const struct field_options *o, const struct bk_format *format)
-{
-	struct fields *f = NULL;
-	const char **keys = NULL;
-	size_t n = 0;
-
-	while (BK_ARRAY_GROW(keys, n) != -1 &&
-	    (keys[n] = bk_format_key(format, n)) != NULL)
-		n++;
-	if (bk_format_key(format, n) == NULL)
-		f = fields_new(o, keys, n);
-	free(keys);
 	return (f);
 }
 

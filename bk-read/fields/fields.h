@@ -17,9 +17,6 @@ struct fields;
 /* Returns NULL when out of memory. The options and the keys' texts are not copied. */
 struct fields *fields_new(const struct field_options *o,
     const char *const *keys, size_t n);
-/* Like fields_new(), for the keys of a format's %{KEY}, of which there must be at least one. */
-struct fields *fields_of_format(const struct field_options *o,
-    const struct bk_format *format);
 void fields_free(struct fields *f); /* Accepts NULL. */
 
 /* Returns the value of each key, with NULL data if it is absent. The values are valid until

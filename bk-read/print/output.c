@@ -148,10 +148,9 @@ output_open(struct bk_loop *loop, const struct options *o,
 
 	if (out == NULL)
 		return (NULL);
-	if (o->printer.format != NULL &&
-	    bk_format_uses(o->printer.format, '{') &&
-	    (out->fields = fields_of_format(&o->field_options,
-		 o->printer.format)) == NULL) {
+	if (o->output_keys.n > 0 &&
+	    (out->fields = fields_new(&o->field_options, o->output_keys.values,
+		 o->output_keys.n)) == NULL) {
 		free(out);
 		return (NULL);
 	}
