@@ -101,7 +101,7 @@ static bool
 is_reversed_comparison(const char *value)
 {
 	struct bk_bytes rest;
-	struct number number;
+	struct amount amount;
 
 	if (*value != '<' && *value != '>')
 		return (false);
@@ -109,7 +109,7 @@ is_reversed_comparison(const char *value)
 	if (rest.len > 2 && rest.data[0] == '"' &&
 	    rest.data[rest.len - 1] == '"')
 		rest = bk_json_unquote(rest);
-	return (rest.len > 0 && number_parse(rest, &number));
+	return (rest.len > 0 && amount_parse(rest, &amount) != AMOUNT_NONE);
 }
 
 bool
@@ -136,9 +136,10 @@ condition_init(struct condition *c, const char *text, bool ignore_case)
 	if (c->key == NULL || !set_value(c, value))
 		return (false);
 	value = (const char *)c->value.data;
-	if (c->kind == COMPARES_NUMBER && !number_parse(c->value, &c->number))
+	if (c->kind == COMPARES_NUMBER &&
+	    amount_parse(c->value, &c->limit) == AMOUNT_NONE)
 		bk_usage(
-		    "option --where: '%s': %s needs a number on its right, such as 500 or 0.25",
+		    "option --where: '%s': %s needs a number or a duration on its right, such as 500, 0.25 or 250ms",
 		    text, sign->text);
 	if (c->kind == COMPARES_PATTERN)
 		expression_init(&c->expression, "where", value, ignore_case);
@@ -179,14 +180,14 @@ is_same_text(struct condition *c, struct bk_bytes value)
 enum bk_match
 condition_test(struct condition *c, struct bk_bytes value, const char **failure)
 {
-	struct number number;
+	struct amount amount;
 	unsigned outcome;
 	int order, found;
 
 	if (c->kind == COMPARES_NUMBER) {
-		if (!number_parse(value, &number))
+		if (amount_parse(value, &amount) != c->limit.kind)
 			return (BK_MATCH_NOTED);
-		order = number_compare(&number, &c->number);
+		order = number_compare(&amount.number, &c->limit.number);
 		outcome = order < 0 ? LESS : order > 0 ? GREATER : EQUAL;
 	} else {
 		found = c->kind == COMPARES_TEXT ?

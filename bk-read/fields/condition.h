@@ -16,7 +16,7 @@ struct condition {
 	unsigned accepts;
 	bool ignore_case;
 	struct bk_bytes value; /* It is allocated, and followed by a NUL. */
-	struct number number;
+	struct amount limit;
 	/* The pattern, or a text that is compared by Unicode's rules for case. */
 	struct expression expression;
 };
@@ -26,7 +26,7 @@ bool condition_init(struct condition *c, const char *text, bool ignore_case);
 void condition_fini(struct condition *c);
 /* Returns whether the operator is "=". */
 bool condition_is_equality(const struct condition *c);
-/* Returns BK_MATCH_NOTED for a value that should be a number and is not. After
+/* Returns BK_MATCH_NOTED for a value that is not an amount of the limit's kind. After
  * BK_MATCH_FAILED, the reason is in *failure. */
 enum bk_match condition_test(struct condition *c, struct bk_bytes value,
     const char **failure);

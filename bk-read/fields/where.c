@@ -1,29 +1,18 @@
 /* where.c - applies the conditions of --where to the fields of an entry. */
 #include "bk-read/fields/where.h"
 
-#include "base/log/log.h"
 #include "bk-read/fields/condition.h"
 #include "bk-read/fields/required_words.h"
-#include "format/format.h"
+#include "bk-read/fields/skipped_values.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
-#include <sys/param.h>
-
-#define EXAMPLE_MAX 40
-
-struct non_numbers {
-	int64_t count;
-	/* The first such value, escaped for printing. It has no final NUL. */
-	struct bk_buf example;
-};
 
 struct where {
 	struct bk_opt_list texts;
 	const struct field_options *o;
 	struct condition *conditions;
 	const char **keys;
-	struct non_numbers *non_numbers;
+	struct skipped_values *non_numbers;
 	struct fields *fields;
 	const char *failure;
 	struct required_words words;
@@ -36,7 +25,7 @@ where_free(void *state)
 
 	for (size_t i = 0; i < w->texts.n; i++) {
 		condition_fini(&w->conditions[i]);
-		bk_buf_fini(&w->non_numbers[i].example);
+		skipped_values_fini(&w->non_numbers[i]);
 	}
 	required_words_fini(&w->words);
 	fields_free(w->fields);
@@ -146,43 +135,29 @@ where_uses_index(const struct where *w)
 	return (w->words.nwords > 0);
 }
 
+static void
+warn_of_non_numbers(const struct where *w, size_t i, bool is_final)
+{
+	skipped_values_warn(&w->non_numbers[i], "where", w->texts.values[i],
+	    w->conditions[i].limit.kind, is_final);
+}
+
 void
 where_count(struct where *w, struct bk_bytes payload, bool warns)
 {
 	const struct bk_bytes *values =
 	    fields_read(w->fields, payload, &w->failure);
 
-	for (size_t i = 0; values != NULL && i < w->texts.n; i++) {
-		struct non_numbers *n = &w->non_numbers[i];
-		struct bk_bytes example = {values[i].data,
-		    MIN(values[i].len, EXAMPLE_MAX)};
-
-		if (condition_test(&w->conditions[i], values[i], &w->failure) !=
-			BK_MATCH_NOTED ||
-		    n->count++ > 0)
-			continue;
-		(void)bk_put_escaped(&n->example, example);
-		if (warns)
-			bk_log(BK_LOG_WARNING,
-			    "--where '%s': skipping the entries whose value is not a number, such as '%.*s'",
-			    w->texts.values[i], (int)n->example.end,
-			    n->example.end > 0 ? (char *)n->example.data : "");
-	}
+	for (size_t i = 0; values != NULL && i < w->texts.n; i++)
+		if (condition_test(&w->conditions[i], values[i], &w->failure) ==
+			BK_MATCH_NOTED &&
+		    skipped_values_add(&w->non_numbers[i], values[i]) && warns)
+			warn_of_non_numbers(w, i, false);
 }
 
 void
 where_report(const struct where *w)
 {
-	for (size_t i = 0; i < w->texts.n; i++) {
-		const struct non_numbers *n = &w->non_numbers[i];
-
-		if (n->count > 0)
-			bk_log(BK_LOG_WARNING,
-			    "--where '%s': skipped %" PRId64
-			    " %s whose value is not a number, such as '%.*s'; a named group of --grep can extract the number",
-			    w->texts.values[i], n->count,
-			    n->count == 1 ? "entry" : "entries",
-			    (int)n->example.end,
-			    n->example.end > 0 ? (char *)n->example.data : "");
-	}
+	for (size_t i = 0; i < w->texts.n; i++)
+		warn_of_non_numbers(w, i, true);
 }

@@ -182,7 +182,7 @@ docker_line() { jq -cn --arg log "$1" "{\$log, stream: \"stdout\", time: \"$stam
 	selects 0 --where 'a=<nil>'
 	selects 1 --where 'a=">500"'
 	selects 2 --where 'a=>'
-	for value in 250ms '' 0x10 inf 1e; do
+	for value in 250MB '' 0x10 inf 1e; do
 		refuses '>= needs a number' --where "a>=$value"
 	done
 	refuses 'has no operator' --where error
