@@ -325,6 +325,8 @@ main(int argc, char **argv)
 	matcher_free(o.matcher);
 	if (o.where != NULL)
 		where_ops.free(o.where);
+	if (o.unless != NULL)
+		unless_ops.free(o.unless);
 	bk_timer_free(all.printer.round);
 	if (code == EX_NOINPUT && bk_private_logs_are_hidden())
 		bk_private_logs_report(all.run.s);

@@ -30,7 +30,8 @@ static struct {
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
 	bool ignore_case, any, journal;
-	struct bk_opt_list match, exclude, find, find_from, grep, omit, where;
+	struct bk_opt_list match, exclude, find, find_from, grep, omit, where,
+	    unless;
 	bool tally;
 	struct bk_opt_list stats;
 	int64_t count, context, length, every;
@@ -65,6 +66,8 @@ static struct bk_opt table[] = {
 	.help = "print the entries that match REGEX (PCRE2)"},
     {0, "where", BK_OPT_LIST, .value = &given.where, .arg = "TEST",
 	.help = "select by a field: 'status>=500', level=error"},
+    {0, "unless", BK_OPT_LIST, BK_OPT_BRIEF, &given.unless, .arg = "TEST",
+	.help = "leave out the entries whose field passes TEST"},
     {0, "context", BK_OPT_INT, BK_OPT_BRIEF, &given.context, .arg = "N",
 	.help = "also print N entries before and after each match", .min = 0,
 	.max = INT32_MAX},
@@ -340,7 +343,7 @@ check_text(const char *text)
 		    "option --find: the text contains a newline; use --grep");
 }
 
-/* Returns the keys of --where, -o and --stats. The caller frees the array. */
+/* Returns the keys of --where, --unless, -o and --stats. The caller frees the array. */
 static struct bk_opt_list
 list_keys(const struct options *o)
 {
@@ -351,45 +354,62 @@ list_keys(const struct options *o)
 
 	for (size_t i = 0; i < n; i++)
 		add_key(&keys, tested[i]);
+	for (size_t i = 0; i < given.unless.n; i++)
+		add_key(&keys, unless_key(o->unless, i));
 	for (size_t i = 0; i < o->output_keys.n; i++)
 		add_key(&keys, o->output_keys.values[i]);
 	return (keys);
+}
+
+/* Parses --where and --unless, and makes them the matcher's further test. */
+static void
+parse_conditions(struct options *o, struct matcher_spec *spec)
+{
+	if (given.where.n > 0) {
+		spec->further = &where_ops;
+		spec->further_state = o->where =
+		    where_new("where", given.where, &o->field_options);
+		if (o->where == NULL)
+			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+	}
+	if (given.unless.n > 0) {
+		spec->further = &unless_ops;
+		spec->further_state = o->unless =
+		    unless_new(given.unless, &o->field_options, o->where);
+		if (o->unless == NULL)
+			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+	}
 }
 
 static void
 parse_search(struct options *o)
 {
 	size_t nfinds = given.find.n + given.find_from.n;
-	struct bk_opt_list keys;
+	size_t nexclusions = given.omit.n + given.unless.n;
+	struct matcher_spec spec = {given.find, given.grep, given.omit,
+	    .has_list = given.find_from.n > 0, .any = given.any,
+	    .ignore_case = given.ignore_case, .journal = given.journal};
 
 	o->field_options = (struct field_options){given.grep, given.ignore_case,
 	    given.journal};
 	if (nfinds == 0)
 		bk_opt_warn_ignored((const char *[]){"any", NULL},
 		    "without --find");
-	if (nfinds + given.grep.n + given.omit.n + given.where.n == 0) {
+	if (nfinds + given.grep.n + given.where.n + nexclusions == 0) {
 		bk_opt_warn_ignored((const char *[]){"ignore-case", NULL},
 		    "without --find, --grep or --where");
 	} else if (!given.verify) {
 		for (size_t i = 0; i < given.find.n; i++)
 			check_text(given.find.values[i]);
-		if (given.where.n > 0 &&
-		    (o->where = where_new(given.where, &o->field_options)) ==
-			NULL)
-			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
-		keys = list_keys(o);
-		o->matcher = matcher_new(&(struct matcher_spec){given.find,
-		    given.grep, given.omit,
-		    .list = find_from_read(given.find_from),
-		    .has_list = given.find_from.n > 0, .any = given.any,
-		    .ignore_case = given.ignore_case, .journal = given.journal,
-		    .further = o->where != NULL ? &where_ops : NULL,
-		    .further_state = o->where, .keys = keys});
-		free(keys.values);
+		parse_conditions(o, &spec);
+		spec.keys = list_keys(o);
+		spec.list = find_from_read(given.find_from);
+		o->matcher = matcher_new(&spec);
+		free(spec.keys.values);
 		if (o->matcher == NULL)
 			exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
 		o->colours = may_colour(o);
-		if (bk_common.verbose == 1 && given.omit.n == 0 &&
+		if (bk_common.verbose == 1 && nexclusions == 0 &&
 		    isatty(STDERR_FILENO))
 			bk_log(BK_LOG_WARNING,
 			    "-v means --verbose; to leave out the entries that match, use --omit REGEX");
@@ -590,9 +610,9 @@ options_parse(struct options *o, int argc, char **argv)
 	if (o->verify)
 		bk_opt_warn_ignored((const char *[]){"cursor", "count", "find",
 					"find-from", "any", "grep", "omit",
-					"where", "bookie", "format", "json",
-					"null", "delimiter", "framed", "raw",
-					"journal", NULL},
+					"where", "unless", "bookie", "format",
+					"json", "null", "delimiter", "framed",
+					"raw", "journal", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

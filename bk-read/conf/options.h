@@ -2,7 +2,7 @@
 #ifndef READ_OPTIONS_H
 #define READ_OPTIONS_H
 
-#include "bk-read/fields/where.h"
+#include "bk-read/fields/unless.h"
 #include "bk-read/match/matcher.h"
 #include "client/walk/log_walk.h"
 #include "format/print/printer.h"
@@ -32,7 +32,8 @@ struct options {
 	int64_t began; /* The time from which relative times count. */
 	bool since_is_time_of_day; /* --since has no date, as in 03:00. */
 	struct matcher *matcher;   /* NULL unless entries are searched. */
-	struct where *where; /* The matcher's test for --where, or NULL. */
+	struct where *where;   /* The matcher's test for --where, or NULL. */
+	struct unless *unless; /* Its test for --unless, or NULL. */
 	struct field_options field_options;
 	int64_t context;    /* Entries to print on each side of a match. */
 	bool separates;     /* A line "--" separates the groups of --context. */

@@ -35,14 +35,14 @@ static const struct sign {
 
 /* Returns the first operator of a condition, and its offset in *at. */
 static const struct sign *
-find_sign(const char *text, size_t *at)
+find_sign(const char *option, const char *text, size_t *at)
 {
 	for (*at = 0; text[*at] != '\0'; ++*at)
 		for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
 			if (strncmp(text + *at, signs[i].text,
 				strlen(signs[i].text)) == 0)
 				return (&signs[i]);
-	bk_opt_invalid("where", text,
+	bk_opt_invalid(option, text,
 	    "has no operator; expected KEY=VALUE, or one of != < <= > >= ~ !~");
 }
 
@@ -86,7 +86,7 @@ set_value(struct condition *c, const char *text)
 		return (true);
 	}
 	if (bk_json_string_end(value.data, end) != end - 1)
-		bk_opt_invalid("where", c->text,
+		bk_opt_invalid(c->option, c->text,
 		    "has a value that does not end with its closing quote; inside quotes, write a quote as \\\"");
 	value = bk_json_unquote(value);
 	if (c->kind == COMPARES_PATTERN)
@@ -113,36 +113,39 @@ is_reversed_comparison(const char *value)
 }
 
 bool
-condition_init(struct condition *c, const char *text, bool ignore_case)
+condition_init(struct condition *c, const char *option, const char *text,
+    bool ignore_case)
 {
 	size_t at;
-	const struct sign *sign = find_sign(text, &at);
+	const struct sign *sign = find_sign(option, text, &at);
 	struct bk_bytes key = trim(text, at);
 	const char *value = text + at + strlen(sign->text);
 
 	if (key.len == 0)
-		bk_opt_invalid("where", text, "has no key before its operator");
+		bk_opt_invalid(option, text, "has no key before its operator");
 	if (sign->correction != NULL)
 		bk_usage(
-		    "option --where: '%s': the operator is %s, not %s; write '%.*s%s%s'",
-		    text, sign->correction, sign->text, (int)at, text,
+		    "option --%s: '%s': the operator is %s, not %s; write '%.*s%s%s'",
+		    option, text, sign->correction, sign->text, (int)at, text,
 		    sign->correction, value);
 	if (text[at] == '=' && is_reversed_comparison(value))
 		bk_usage(
-		    "option --where: '%s': the operator is %c=, not =%c; write '%.*s%c=%s', or put a text in double quotes",
-		    text, *value, *value, (int)at, text, *value, value + 1);
-	*c = (struct condition){text, strndup((const char *)key.data, key.len),
-	    sign->kind, sign->accepts, .ignore_case = ignore_case};
+		    "option --%s: '%s': the operator is %c=, not =%c; write '%.*s%c=%s', or put a text in double quotes",
+		    option, text, *value, *value, (int)at, text, *value,
+		    value + 1);
+	*c = (struct condition){option, text,
+	    strndup((const char *)key.data, key.len), sign->kind, sign->accepts,
+	    .ignore_case = ignore_case};
 	if (c->key == NULL || !set_value(c, value))
 		return (false);
 	value = (const char *)c->value.data;
 	if (c->kind == COMPARES_NUMBER &&
 	    amount_parse(c->value, &c->limit) == AMOUNT_NONE)
 		bk_usage(
-		    "option --where: '%s': %s needs a number or a duration on its right, such as 500, 0.25 or 250ms",
-		    text, sign->text);
+		    "option --%s: '%s': %s needs a number or a duration on its right, such as 500, 0.25 or 250ms",
+		    option, text, sign->text);
 	if (c->kind == COMPARES_PATTERN)
-		expression_init(&c->expression, "where", value, ignore_case);
+		expression_init(&c->expression, option, value, ignore_case);
 	else if (ignore_case && strlen(value) == c->value.len &&
 	    expression_is_unicode(value))
 		return (words_fold(&c->expression, value));

@@ -9,7 +9,7 @@
 enum comparison { COMPARES_TEXT, COMPARES_NUMBER, COMPARES_PATTERN };
 
 struct condition {
-	const char *text; /* The value of the option. */
+	const char *option, *text; /* The option's name and value. */
 	char *key;
 	enum comparison kind;
 	/* A mask of the outcomes of the comparison for which the condition holds. */
@@ -22,7 +22,8 @@ struct condition {
 };
 
 /* Exits with a usage error if the text is invalid. Returns false when out of memory. */
-bool condition_init(struct condition *c, const char *text, bool ignore_case);
+bool condition_init(struct condition *c, const char *option, const char *text,
+    bool ignore_case);
 void condition_fini(struct condition *c);
 /* Returns whether the operator is "=". */
 bool condition_is_equality(const struct condition *c);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 struct where {
+	const char *option;
 	struct bk_opt_list texts;
 	const struct field_options *o;
 	struct condition *conditions;
@@ -36,7 +37,8 @@ where_free(void *state)
 }
 
 struct where *
-where_new(struct bk_opt_list conditions, const struct field_options *o)
+where_new(const char *option, struct bk_opt_list conditions,
+    const struct field_options *o)
 {
 	struct where *w = malloc(sizeof(*w));
 	size_t n = conditions.n;
@@ -44,8 +46,8 @@ where_new(struct bk_opt_list conditions, const struct field_options *o)
 
 	if (w == NULL)
 		return (NULL);
-	*w = (struct where){conditions, o, calloc(n, sizeof(*w->conditions)),
-	    calloc(n, sizeof(*w->keys)),
+	*w = (struct where){option, conditions, o,
+	    calloc(n, sizeof(*w->conditions)), calloc(n, sizeof(*w->keys)),
 	    .non_numbers = calloc(n, sizeof(*w->non_numbers)),
 	    .words.ignore_case = o->ignore_case};
 	ok = w->conditions != NULL && w->keys != NULL && w->non_numbers != NULL;
@@ -53,8 +55,8 @@ where_new(struct bk_opt_list conditions, const struct field_options *o)
 	if (!ok)
 		w->texts.n = 0;
 	for (size_t i = 0; ok && i < n; i++) {
-		ok = condition_init(&w->conditions[i], conditions.values[i],
-		    o->ignore_case);
+		ok = condition_init(&w->conditions[i], option,
+		    conditions.values[i], o->ignore_case);
 		w->keys[i] = w->conditions[i].key;
 	}
 	ok = ok && (w->fields = fields_new(o, w->keys, n)) != NULL;
@@ -75,7 +77,7 @@ copy(const void *state)
 {
 	const struct where *w = state;
 
-	return (where_new(w->texts, w->o));
+	return (where_new(w->option, w->texts, w->o));
 }
 
 static size_t
@@ -115,6 +117,12 @@ where_keys(const struct where *w, size_t *n)
 {
 	*n = w->texts.n;
 	return (w->keys);
+}
+
+struct condition *
+where_condition(const struct where *w, size_t i)
+{
+	return (&w->conditions[i]);
 }
 
 const char *

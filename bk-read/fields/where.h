@@ -2,6 +2,7 @@
 #ifndef READ_WHERE_H
 #define READ_WHERE_H
 
+#include "bk-read/fields/condition.h"
 #include "bk-read/fields/fields.h"
 #include "client/index/index_search.h"
 #include "client/ledger/reader/sieve.h"
@@ -13,12 +14,13 @@ struct where;
  * if only values that are not numbers keep an entry from matching. */
 extern const struct bk_sieve_ops where_ops;
 
-/* Exits with a usage error if a condition is invalid. Returns NULL when out of memory. The
- * arguments are not copied. */
-struct where *where_new(struct bk_opt_list conditions,
+/* Exits with a usage error that names `option` if a condition is invalid. Returns NULL when
+ * out of memory. The arguments are not copied. */
+struct where *where_new(const char *option, struct bk_opt_list conditions,
     const struct field_options *o);
 /* Returns the key of each condition, and their number in *n. */
 const char *const *where_keys(const struct where *w, size_t *n);
+struct condition *where_condition(const struct where *w, size_t i);
 /* Returns the reason if the test of this payload gives BK_MATCH_FAILED, or else NULL. */
 const char *where_explain(struct where *w, struct bk_bytes payload);
 /* Returns whether an index can rule out entries for these conditions. */

@@ -31,6 +31,8 @@ report_failure(const struct filter *f, const struct bk_read_entry *e)
 	const char *why =
 	    f->o->where != NULL ? where_explain(f->o->where, e->payload) : NULL;
 
+	if (why == NULL && f->o->unless != NULL)
+		why = unless_explain(f->o->unless, e->payload);
 	bk_log(BK_LOG_ERROR,
 	    "%s: entry %lld:%lld was not searched, and may match: %s; simplify the expression",
 	    f->source->name, (long long)f->source->ledger_id,
@@ -88,9 +90,10 @@ note_match(struct filter *f, int64_t entry)
 enum offer
 filter_offer_context(struct filter *f, const struct bk_read_entry *e)
 {
-	return (matcher_omits(f->o->matcher, e->payload) ?
-		OFFER_DROPPED :
-		merge_offer(&f->merge, e));
+	bool is_left_out = matcher_omits(f->o->matcher, e->payload) ||
+	    (f->o->unless != NULL && unless_excludes(f->o->unless, e->payload));
+
+	return (is_left_out ? OFFER_DROPPED : merge_offer(&f->merge, e));
 }
 
 void

@@ -21,7 +21,7 @@ struct filter {
 /* Drops an entry of the current read, or passes it on. With --context, a match is only
  * noted. */
 enum offer filter_offer(struct filter *f, const struct bk_read_entry *e);
-/* Passes on a noted entry, unless --omit excludes it. */
+/* Passes on a noted entry, except if --omit or --unless excludes it. */
 enum offer filter_offer_context(struct filter *f,
     const struct bk_read_entry *e);
 /* Makes the next entry begin a group of --context. */

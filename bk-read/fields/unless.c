@@ -1,0 +1,127 @@
+/*
+ * unless.c - leaves out what --where would select with the same condition.
+ *
+ * An entry that lacks a condition's words is kept, so neither the index nor the scan's
+ * skipping may use them. Both see only the conditions of --where.
+ */
+#include "bk-read/fields/unless.h"
+
+#include <stdlib.h>
+
+struct unless {
+	struct bk_opt_list texts;
+	const struct field_options *o;
+	/* The test of --where, or NULL. A copy of the state owns it. */
+	struct where *where, *own_where;
+	struct where *conditions[]; /* Each has one of the texts. */
+};
+
+static void
+unless_free(void *state)
+{
+	struct unless *u = state;
+
+	for (size_t i = 0; i < u->texts.n && u->conditions[i] != NULL; i++)
+		where_ops.free(u->conditions[i]);
+	if (u->own_where != NULL)
+		where_ops.free(u->own_where);
+	free(u);
+}
+
+struct unless *
+unless_new(struct bk_opt_list conditions, const struct field_options *o,
+    struct where *where)
+{
+	struct unless *u =
+	    calloc(1, sizeof(*u) + conditions.n * sizeof(struct where *));
+
+	if (u == NULL)
+		return (NULL);
+	*u = (struct unless){conditions, o, .where = where};
+	for (size_t i = 0; i < conditions.n; i++) {
+		struct bk_opt_list one = {.values = conditions.values + i,
+		    .n = 1};
+
+		if ((u->conditions[i] = where_new("unless", one, o)) == NULL) {
+			unless_free(u);
+			return (NULL);
+		}
+	}
+	return (u);
+}
+
+static void *
+copy(const void *state)
+{
+	const struct unless *model = state;
+	struct unless *u = unless_new(model->texts, model->o, NULL);
+
+	if (u != NULL && model->where != NULL &&
+	    (u->where = u->own_where = where_ops.copy(model->where)) == NULL) {
+		unless_free(u);
+		return (NULL);
+	}
+	return (u);
+}
+
+static size_t
+skip(void *state, struct bk_bytes text)
+{
+	const struct unless *u = state;
+
+	return (u->where != NULL ? where_ops.skip(u->where, text) : 0);
+}
+
+/* Returns BK_NO_MATCH if a condition holds. The failure of another does not matter then. */
+static enum bk_match
+test_conditions(struct unless *u, struct bk_bytes payload)
+{
+	enum bk_match result = BK_MATCH;
+
+	for (size_t i = 0; i < u->texts.n; i++) {
+		enum bk_match one = where_ops.test(u->conditions[i], payload);
+
+		if (one == BK_MATCH)
+			return (BK_NO_MATCH);
+		if (one == BK_MATCH_FAILED)
+			result = one;
+	}
+	return (result);
+}
+
+/* BK_NO_MATCH of either test wins. Otherwise --where decides, unless it matches. */
+static enum bk_match
+test(void *state, struct bk_bytes payload)
+{
+	struct unless *u = state;
+	enum bk_match where =
+	    u->where != NULL ? where_ops.test(u->where, payload) : BK_MATCH;
+	enum bk_match own =
+	    where != BK_NO_MATCH ? test_conditions(u, payload) : BK_NO_MATCH;
+
+	return (own == BK_NO_MATCH || where == BK_MATCH ? own : where);
+}
+
+const struct bk_sieve_ops unless_ops = {copy, unless_free, skip, test};
+
+const char *
+unless_key(const struct unless *u, size_t condition)
+{
+	return (where_condition(u->conditions[condition], 0)->key);
+}
+
+bool
+unless_excludes(struct unless *u, struct bk_bytes payload)
+{
+	return (test_conditions(u, payload) == BK_NO_MATCH);
+}
+
+const char *
+unless_explain(struct unless *u, struct bk_bytes payload)
+{
+	const char *why = NULL;
+
+	for (size_t i = 0; i < u->texts.n && why == NULL; i++)
+		why = where_explain(u->conditions[i], payload);
+	return (why);
+}

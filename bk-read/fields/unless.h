@@ -1,0 +1,23 @@
+/* unless.h - leaves out the entries that meet any condition of --unless. */
+#ifndef READ_UNLESS_H
+#define READ_UNLESS_H
+
+#include "bk-read/fields/where.h"
+
+/* Only one thread at a time may use this state. */
+struct unless;
+
+/* The operations of a sieve whose state is a struct unless. It applies --where too. */
+extern const struct bk_sieve_ops unless_ops;
+
+/* Exits with a usage error if a condition is invalid. Returns NULL when out of memory. The
+ * caller keeps the arguments, of which `where` may be NULL. */
+struct unless *unless_new(struct bk_opt_list conditions,
+    const struct field_options *o, struct where *where);
+const char *unless_key(const struct unless *u, size_t condition);
+/* Returns whether the payload is known to meet a condition. */
+bool unless_excludes(struct unless *u, struct bk_bytes payload);
+/* Returns the reason if a condition cannot test this payload, or else NULL. */
+const char *unless_explain(struct unless *u, struct bk_bytes payload);
+
+#endif
