@@ -35,6 +35,9 @@ skipped_values_warn(const struct skipped_values *s, const char *option,
     const char *argument, enum amount_kind wanted, bool is_final)
 {
 	const char *noun = wanted == AMOUNT_DURATION ? "duration" : "number";
+	const char *remedy = s->kind != wanted ?
+	    remedies[s->kind] :
+	    "its length or exponent is beyond the limits in bk-query(7)";
 	const char *example = s->example.end > 0 ? (char *)s->example.data : "";
 
 	if (s->count == 0)
@@ -45,7 +48,7 @@ skipped_values_warn(const struct skipped_values *s, const char *option,
 		    " %s whose value is not a %s, such as '%.*s'; %s",
 		    option, argument, s->count,
 		    s->count == 1 ? "entry" : "entries", noun,
-		    (int)s->example.end, example, remedies[s->kind]);
+		    (int)s->example.end, example, remedy);
 	else
 		bk_log(BK_LOG_WARNING,
 		    "--%s '%s': skipping the entries whose value is not a %s, such as '%.*s'",

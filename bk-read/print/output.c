@@ -46,13 +46,14 @@ struct output {
 	struct matcher *marker;
 	bool journal; /* Journal entries are printed in the short format. */
 	struct short_format short_format;
-	struct fields *fields; /* Finds the keys of --format, or is NULL. */
-	bool in_line;          /* The output does not end with a newline. */
+	struct fields *fields; /* Finds the options' output_keys, or is NULL. */
+	size_t nkeys;
+	bool in_line; /* The output does not end with a newline. */
 	struct escaper escaper;
 	/* The entry being formatted, for the tokens of --format. */
 	const struct bk_read_entry *entry;
 	struct bk_bytes text;          /* What is printed for its payload. */
-	const struct bk_bytes *values; /* One for each %{KEY}. */
+	const struct bk_bytes *values; /* One for each key. */
 	int64_t ledger_id, lac;
 	const char *name;
 };
@@ -158,6 +159,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 		out->escaper.scope = ESCAPES_ROW;
 	else if (!o->tally && out->fields != NULL && isatty(STDOUT_FILENO))
 		out->escaper.scope = ESCAPES_FIELDS;
+	out->nkeys = o->output_keys.n;
 	out->printer = o->printer;
 	out->printer.value = value_of;
 	out->printer.members = put_members;
@@ -248,6 +250,12 @@ output_render(struct output *out, const struct bk_read_entry *e,
 		return (-1);
 	escaper_end_row(&out->escaper, b);
 	return (1);
+}
+
+struct bk_bytes
+output_stats_value(const struct output *out)
+{
+	return (out->values[out->nkeys - 1]);
 }
 
 bool

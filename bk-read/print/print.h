@@ -37,7 +37,7 @@ bool print_entry(struct print_log *l, const struct bk_read_entry *e,
 /* Like print_entry(), for an entry of the current read. It also pauses a log whose
  * turn is over. */
 bool print_in_turn(struct print_log *l, const struct bk_read_entry *e);
-/* Prints the result of --tally, and lets the cursor move once it has been read. */
+/* Prints the result of --tally or --stats, and lets the cursor move once it has been read. */
 void print_tally(struct printer *p);
 /* Resumes the logs that print_in_turn() has paused. */
 void print_next_round(struct printer *p);

@@ -1,4 +1,4 @@
-/* tally.c - keeps the counts of --tally within its limits, and orders the rows. */
+/* tally.c - keeps the rows of --tally and --stats within their limits, and orders them. */
 #include "bk-read/print/tally.h"
 
 #include "base/log/log.h"
@@ -16,7 +16,9 @@
 /* Times are clamped to this distance from 1970, so that no calculation overflows. */
 #define TIME_MAX (INT64_C(1) << 55)
 #define TOO_MANY_INTERVALS \
-	"--tally allows at most %d intervals; use a longer --every, or a shorter period with --since and --until"
+	"%s allows at most %d intervals; use a longer --every, or a shorter period with --since and --until"
+
+static const struct summary no_numbers;
 
 static bool
 has_too_many_intervals(const struct tally *t)
@@ -36,13 +38,15 @@ tally_init(struct tally *t, struct run *run)
 	    .to = o->until != INT64_MAX ? o->until : open_end};
 	tzset();
 	if (o->every > 0 && has_too_many_intervals(t))
-		bk_usage(TOO_MANY_INTERVALS, INTERVALS_MAX);
+		bk_usage(TOO_MANY_INTERVALS, options_tally_name(o),
+		    INTERVALS_MAX);
 }
 
 void
 tally_fini(struct tally *t)
 {
 	string_table_fini(&t->counts);
+	stats_fini(&t->stats);
 	bk_buf_fini(&t->key);
 }
 
@@ -52,6 +56,13 @@ fail(struct tally *t, int status)
 	t->has_failed = true;
 	run_record_status(t->run, status);
 	run_stop(t->run);
+}
+
+static void
+fail_for_memory(struct tally *t)
+{
+	fail(t,
+	    bk_runtime_fail(BK_ENOMEM, "%s", options_tally_name(t->run->o)));
 }
 
 /* Makes the interval of this time the current one. */
@@ -68,32 +79,66 @@ enter_interval(struct tally *t, int64_t ms)
 	if (!o->by_time)
 		t->to = MAX(t->to, ms + 1);
 	if (has_too_many_intervals(t)) {
-		bk_log(BK_LOG_ERROR, TOO_MANY_INTERVALS, INTERVALS_MAX);
+		bk_log(BK_LOG_ERROR, TOO_MANY_INTERVALS, options_tally_name(o),
+		    INTERVALS_MAX);
 		fail(t, EX_DATAERR);
 	}
 }
 
-/* Counts the value in t->key, which begins with space for the interval. */
-static void
-count_key(struct tally *t)
+/* Returns the item for the value in t->key, which begins with space for the interval, or
+ * NULL when out of memory. */
+static struct string_item *
+find_item(struct tally *t)
 {
 	struct bk_bytes key = bk_buf_content(&t->key);
 
 	memcpy(t->key.data, &t->start, sizeof(t->start));
 	if (key.len > sizeof(t->start) && key.data[key.len - 1] == '\n')
 		key.len--;
-	if (t->last != NULL &&
-	    bk_bytes_equal(string_of(&t->counts, t->last), key)) {
-		t->last->count++;
-	} else if ((t->last = string_table_add(&t->counts, key)) == NULL) {
-		fail(t, bk_runtime_fail(BK_ENOMEM, "%s", "--tally"));
-	} else if (t->last->count++ == 0 &&
-	    string_table_size(&t->counts) > (size_t)MEMORY_MAX_MIB << 20) {
-		bk_log(BK_LOG_ERROR,
-		    "--tally allows at most %d MiB of distinct values, which %zu values exceed; select fewer entries, or print less with -o",
-		    MEMORY_MAX_MIB, t->counts.n);
-		fail(t, EX_DATAERR);
-	}
+	if (t->last == NULL ||
+	    !bk_bytes_equal(string_of(&t->counts, t->last), key))
+		t->last = string_table_add(&t->counts, key);
+	return (t->last);
+}
+
+static void
+check_size(struct tally *t)
+{
+	if (string_table_size(&t->counts) + t->stats.size <=
+	    (size_t)MEMORY_MAX_MIB << 20)
+		return;
+	bk_log(BK_LOG_ERROR,
+	    "%s allows at most %d MiB of distinct values, which %zu values exceed; select fewer entries, or print less with -o",
+	    options_tally_name(t->run->o), MEMORY_MAX_MIB, t->counts.n);
+	fail(t, EX_DATAERR);
+}
+
+static void
+count_entry(struct tally *t)
+{
+	struct string_item *item = find_item(t);
+
+	if (item == NULL)
+		fail_for_memory(t);
+	else if (item->count++ == 0)
+		check_size(t);
+}
+
+static void
+summarize_value(struct tally *t, struct bk_bytes value)
+{
+	struct string_item *item;
+	struct amount amount;
+
+	if (!stats_parse(&t->stats, value, &amount))
+		return;
+	if ((item = find_item(t)) != NULL && item->count == 0)
+		item->count = (int64_t)t->stats.nrows + 1;
+	if (item != NULL &&
+	    stats_add(&t->stats, (size_t)item->count - 1, &amount))
+		check_size(t);
+	else
+		fail_for_memory(t);
 }
 
 bool
@@ -107,7 +152,7 @@ tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
 	if (bk_buf_put_u64(&t->key, 0) == 0)
 		result = output_render(out, e, ledger_id, name, lac, &t->key);
 	if (result == -1)
-		fail(t, bk_runtime_fail(BK_ENOMEM, "%s", "--tally"));
+		fail_for_memory(t);
 	if (result != 1)
 		return (false);
 	if (has_intervals && e->time_ms == BK_TIME_UNKNOWN) {
@@ -116,28 +161,50 @@ tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
 	}
 	if (has_intervals && (e->time_ms < t->start || e->time_ms >= t->end))
 		enter_interval(t, e->time_ms);
-	count_key(t);
+	if (t->run->o->stats != NULL)
+		summarize_value(t, output_stats_value(out));
+	else
+		count_entry(t);
 	return (true);
 }
 
 static struct tally_row
-row_of(const struct string_table *counts, const struct string_item *item)
+row_of(const struct tally *t, const struct string_item *item)
 {
-	struct bk_bytes key = string_of(counts, item);
-	struct tally_row row = {.count = item->count};
+	struct bk_bytes key = string_of(&t->counts, item);
+	struct tally_row row = {.count = item->count, .summary = &no_numbers};
 
 	assert(key.len >= sizeof(row.start));
 	memcpy(&row.start, key.data, sizeof(row.start));
 	row.value = (struct bk_bytes){key.data + sizeof(row.start),
 	    key.len - sizeof(row.start)};
+	if (t->run->o->stats != NULL) {
+		row.summary = stats_summary(&t->stats, (size_t)item->count - 1);
+		row.count = row.summary->count;
+	}
 	return (row);
+}
+
+/* Drops the rows that have only values of the kind that --stats leaves out. */
+static void
+finish_stats(struct tally *t)
+{
+	struct string_item *items = t->counts.items;
+	size_t n = 0;
+
+	stats_finish(&t->stats, t->run->o->stats);
+	for (size_t i = 0; i < t->counts.n; i++)
+		if (stats_summary(&t->stats, (size_t)items[i].count - 1) !=
+		    NULL)
+			items[n++] = items[i];
+	t->counts.n = n;
 }
 
 /* Orders rows by time, then by descending count, and then by value. */
 static int
-compare_items(const void *first, const void *second, void *counts)
+compare_items(const void *first, const void *second, void *tally)
 {
-	struct tally_row a = row_of(counts, first), b = row_of(counts, second);
+	struct tally_row a = row_of(tally, first), b = row_of(tally, second);
 	int order;
 
 	if (a.start != b.start)
@@ -160,9 +227,11 @@ tally_finish(struct tally *t)
 		bk_log(BK_LOG_WARNING,
 		    "--every leaves out the selected entries that have no timestamp: %" PRId64,
 		    t->untimed);
+	if (t->run->o->stats != NULL)
+		finish_stats(t);
 	if (t->counts.n > 1)
 		qsort_r(t->counts.items, t->counts.n, sizeof(*t->counts.items),
-		    compare_items, &t->counts);
+		    compare_items, t);
 	return (true);
 }
 
@@ -177,14 +246,16 @@ tally_visit(const struct tally *t,
 	    INT64_MAX;
 
 	if (t->counts.n == 0 && o->every == 0 && o->printer.format == NULL)
-		return (visit(arg, &(struct tally_row){0}));
+		return (
+		    visit(arg, &(struct tally_row){.summary = &no_numbers}));
 	for (size_t i = 0; i < t->counts.n || next < t->to;) {
 		struct tally_row row = {.start = INT64_MAX};
 
 		if (i < t->counts.n)
-			row = row_of(&t->counts, &t->counts.items[i]);
+			row = row_of(t, &t->counts.items[i]);
 		if (next < MIN(row.start, t->to))
-			row = (struct tally_row){.start = next};
+			row = (struct tally_row){.start = next,
+			    .summary = &no_numbers};
 		else
 			i++;
 		if (row.start == next)

@@ -1,15 +1,18 @@
-/* tally.h - counts entries by interval and by the output of -o. */
+/* tally.h - counts or summarizes entries by interval and by the output of -o. */
 #ifndef READ_TALLY_H
 #define READ_TALLY_H
 
 #include "bk-read/match/string_table.h"
 #include "bk-read/print/output.h"
+#include "bk-read/print/stats.h"
 #include "bk-read/run/run.h"
 
 struct tally {
 	struct run *run;
-	/* A key is the start of an interval as an int64_t, followed by a value. */
+	/* A key is the start of an interval as an int64_t, followed by a value. With --stats,
+	 * an item's counter is the index of its row in `stats`, plus 1. */
 	struct string_table counts;
+	struct stats stats;
 	struct bk_buf key;
 	struct string_item *last; /* The item that was counted last, or NULL. */
 	int64_t start, end;       /* The interval of that item. */
@@ -22,6 +25,7 @@ struct tally {
 struct tally_row {
 	int64_t start, count; /* `start` is 0 without --every. */
 	struct bk_bytes value;
+	const struct summary *summary; /* It is empty without --stats. */
 };
 
 /* Exits with a usage error if the period has too many intervals. */

@@ -2,6 +2,7 @@
 #include "bk-read/print/tally_rows.h"
 
 #include "base/text/printable.h"
+#include "bk-read/print/figures.h"
 #include "format/json.h"
 #include "format/print/table.h"
 
@@ -18,16 +19,27 @@
  * VALUE_MIN columns even on a narrow terminal. */
 #define BAR_DIVISOR 4
 #define VALUE_MIN 8
+/* The figures of --stats are shortened if they leave values and bars fewer columns. */
+#define ROOM_MIN 16
+#define LONG_FIGURES 6
+#define SHORT_FIGURES 3
+#define MINUTE_MS 60000
+#define COUNT_TITLE "count"
 
 struct rows {
 	struct run *run;
 	struct output *out;
-	bool has_times, has_values;
+	bool has_times, has_values, has_figures;
 	struct bk_buf line, value;
 	char time[BK_LOCAL_TIME];
 	/* The layout of a chart. */
 	int64_t highest;
 	int time_width, count_width, value_width, bar_width;
+	struct figure_columns figures;
+	/* If all rows with figures have one date, the titles show it instead. `date_len`
+	 * includes its "T". */
+	char first_time[BK_LOCAL_TIME];
+	size_t date_len;
 	bool (*format)(struct rows *r, const struct tally_row *row);
 };
 
@@ -45,6 +57,8 @@ format_json(struct rows *r, const struct tally_row *row)
 		bk_json_text(&j, "time", r->time);
 	}
 	bk_json_int(&j, "count", row->count);
+	if (r->has_figures)
+		figures_put_json(&j, row->summary);
 	if (r->has_values && row->count > 0)
 		bk_json_exact(&j, "value", row->value);
 	ok = bk_json_end(&j) == 0;
@@ -68,9 +82,10 @@ format_json(struct rows *r, const struct tally_row *row)
 static bool
 format_tabs(struct rows *r, const struct tally_row *row)
 {
-	return (bk_buf_printf(&r->line, "%s%s%" PRId64 "%s", r->time,
-		    r->has_times ? "\t" : "", row->count,
-		    r->has_values ? "\t" : "") != -1 &&
+	return (bk_buf_printf(&r->line, "%s%s%" PRId64, r->time,
+		    r->has_times ? "\t" : "", row->count) != -1 &&
+	    (!r->has_figures || figures_put_tabs(&r->line, row->summary)) &&
+	    (!r->has_values || bk_buf_put_u8(&r->line, '\t') != -1) &&
 	    bk_buf_put(&r->line, row->value.data, row->value.len) != -1 &&
 	    bk_buf_put_u8(&r->line, '\n') != -1);
 }
@@ -125,15 +140,20 @@ fit_value(struct rows *r, struct bk_bytes value, int columns)
 static bool
 format_chart(struct rows *r, const struct tally_row *row)
 {
-	double share = (double)row->count / (double)r->highest;
+	double share = r->has_figures ?
+	    figures_share(&r->figures, row->summary) :
+	    (double)row->count / (double)r->highest;
 	int width = fit_value(r, row->value, MAX(r->value_width, VALUE_MIN));
-	/* Only an empty interval has no bar. */
-	int bar = MIN(MAX((int)(share * r->bar_width + 0.5), row->count > 0),
+	/* Every positive share has a bar. */
+	int bar = MIN(MAX((int)(share * r->bar_width + 0.5), share > 0),
 	    r->bar_width);
 	bool ok = width != -1 &&
-	    bk_buf_printf(&r->line, "%-*s%*" PRId64 "%*s", r->time_width,
-		r->time, r->count_width, row->count,
-		width > 0 ? BK_TABLE_GAP : 0, "") != -1 &&
+	    bk_buf_printf(&r->line, "%-*s%*" PRId64, r->time_width,
+		r->time + r->date_len, r->count_width, row->count) != -1 &&
+	    (!r->has_figures ||
+		figures_put_columns(&r->line, &r->figures, row->summary)) &&
+	    bk_buf_printf(&r->line, "%*s", width > 0 ? BK_TABLE_GAP : 0, "") !=
+		-1 &&
 	    bk_buf_put(&r->line, r->value.data, r->value.end) != -1;
 	int gap = BK_TABLE_GAP + r->value_width - width +
 	    (width == 0 && r->value_width > 0 ? BK_TABLE_GAP : 0);
@@ -146,9 +166,28 @@ format_chart(struct rows *r, const struct tally_row *row)
 static void
 format_time(struct rows *r, const struct tally_row *row)
 {
-	if (r->has_times)
-		bk_local_time(row->start, r->run->o->every % 1000 != 0,
-		    r->time);
+	int64_t every = r->run->o->every;
+
+	if (!r->has_times)
+		return;
+	bk_local_time(row->start, every % 1000 != 0, r->time);
+	/* Figures need the columns of the offset, and of seconds that are always 0. */
+	if (r->has_figures && r->format == format_chart)
+		r->time[strlen(r->time) -
+		    strlen(every % MINUTE_MS == 0 ? ":00+00:00" : "+00:00")] =
+		    '\0';
+}
+
+static void
+measure_time(struct rows *r)
+{
+	r->time_width = MAX(r->time_width, (int)strlen(r->time) + BK_TABLE_GAP);
+	if (r->has_figures && *r->first_time == '\0') {
+		memcpy(r->first_time, r->time, sizeof(r->time));
+		r->date_len = strcspn(r->time, "T") + 1;
+	} else if (memcmp(r->first_time, r->time, r->date_len) != 0) {
+		r->date_len = 0;
+	}
 }
 
 static bool
@@ -159,34 +198,77 @@ measure_row(void *arg, const struct tally_row *row)
 
 	format_time(r, row);
 	if (r->has_times)
-		r->time_width =
-		    MAX(r->time_width, (int)strlen(r->time) + BK_TABLE_GAP);
+		measure_time(r);
+	if (r->has_figures)
+		figures_measure(&r->figures, row->summary);
 	r->highest = MAX(r->highest, row->count);
 	r->value_width = MAX(r->value_width, width);
 	return (true);
 }
 
-/* Divides the terminal's columns. The last one stays free, because some terminals would
- * wrap there. */
-static void
-lay_out(struct rows *r, const struct tally *t)
+/* Measures all rows, and returns how many columns are left for values and bars. The last
+ * column stays free, because some terminals would wrap there. */
+static int
+measure(struct rows *r, const struct tally *t, int figure_digits)
 {
 	struct winsize size;
-	int left =
+	int columns =
 	    ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ?
 	    size.ws_col :
 	    DEFAULT_COLUMNS;
 
 	r->highest = 1;
+	r->figures = (struct figure_columns){.ndigits = figure_digits};
 	(void)tally_visit(t, measure_row, r);
 	r->count_width = snprintf(NULL, 0, "%" PRId64, r->highest);
-	left -= r->time_width + r->count_width + BK_TABLE_GAP + 1;
+	if (r->date_len > 0)
+		r->time_width = MAX(r->time_width - (int)r->date_len,
+		    (int)r->date_len - 1 + BK_TABLE_GAP);
+	if (r->has_figures) {
+		r->count_width = MAX(r->count_width, (int)strlen(COUNT_TITLE));
+		columns -= figures_width(&r->figures);
+	}
+	return (columns - r->time_width - r->count_width - BK_TABLE_GAP - 1);
+}
+
+/* Divides the terminal's columns. */
+static void
+lay_out(struct rows *r, const struct tally *t)
+{
+	bool has_bars = r->has_times || r->has_values;
+	int left = measure(r, t, LONG_FIGURES);
+
+	if (r->has_figures && has_bars && left < ROOM_MIN + r->value_width)
+		left = measure(r, t, SHORT_FIGURES);
 	if (r->value_width > 0) {
 		left -= BK_TABLE_GAP;
 		r->value_width = MIN(r->value_width,
 		    MAX(left - left / BAR_DIVISOR, VALUE_MIN));
 	}
-	r->bar_width = MAX(left - r->value_width, 0);
+	r->bar_width = has_bars ? MAX(left - r->value_width, 0) : 0;
+}
+
+/* Prints r->line, unless formatting it has failed. */
+static bool
+print_line(struct rows *r, bool is_formatted)
+{
+	if (is_formatted)
+		return (output_write(r->out, r->run->s->env,
+		    bk_buf_content(&r->line)));
+	run_record_status(r->run,
+	    bk_runtime_fail(BK_ENOMEM, "%s", options_tally_name(r->run->o)));
+	return (false);
+}
+
+static bool
+print_titles(struct rows *r)
+{
+	return (print_line(r,
+	    bk_buf_printf(&r->line, "%-*.*s%*s", r->time_width,
+		MAX((int)r->date_len - 1, 0), r->first_time, r->count_width,
+		COUNT_TITLE) != -1 &&
+		figures_put_columns(&r->line, &r->figures, NULL) &&
+		bk_buf_put_u8(&r->line, '\n') != -1));
 }
 
 static bool
@@ -196,11 +278,7 @@ print_row(void *arg, const struct tally_row *row)
 
 	r->line.end = 0;
 	format_time(r, row);
-	if (r->format(r, row))
-		return (output_write(r->out, r->run->s->env,
-		    bk_buf_content(&r->line)));
-	run_record_status(r->run, bk_runtime_fail(BK_ENOMEM, "%s", "--tally"));
-	return (false);
+	return (print_line(r, r->format(r, row)));
 }
 
 bool
@@ -208,16 +286,19 @@ tally_print(const struct tally *t, struct output *out)
 {
 	const struct options *o = t->run->o;
 	struct rows r = {t->run, out, .has_times = o->every > 0,
-	    .has_values = o->printer.format != NULL, .format = format_tabs};
-	bool ok;
+	    .has_values = o->printer.format != NULL,
+	    .has_figures = o->stats != NULL, .format = format_tabs};
+	bool has_columns = r.has_times || r.has_values || r.has_figures;
+	bool ok = true;
 
 	if (o->tally_json) {
 		r.format = format_json;
-	} else if ((r.has_times || r.has_values) && isatty(STDOUT_FILENO)) {
+	} else if (has_columns && isatty(STDOUT_FILENO)) {
 		r.format = format_chart;
 		lay_out(&r, t);
+		ok = !r.has_figures || print_titles(&r);
 	}
-	ok = tally_visit(t, print_row, &r);
+	ok = ok && tally_visit(t, print_row, &r);
 	bk_buf_fini(&r.line);
 	bk_buf_fini(&r.value);
 	return (ok);

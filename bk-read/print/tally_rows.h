@@ -1,4 +1,4 @@
-/* tally_rows.h - prints the result of --tally. */
+/* tally_rows.h - prints the result of --tally or --stats. */
 #ifndef READ_TALLY_ROWS_H
 #define READ_TALLY_ROWS_H
 

@@ -1,0 +1,119 @@
+/* stats.c - keeps bare numbers and durations apart, and reports what --stats leaves out. */
+#include "bk-read/print/stats.h"
+
+#include "base/array.h"
+#include "base/log/log.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+static bool
+is_absent(struct bk_bytes value)
+{
+	return (value.data == NULL || value.len == 0 ||
+	    bk_bytes_equal(value, bk_text_bytes("-")) ||
+	    bk_bytes_equal(value, bk_text_bytes("null")));
+}
+
+bool
+stats_parse(struct stats *s, struct bk_bytes value, struct amount *a)
+{
+	s->nentries++;
+	s->has_key |= value.data != NULL;
+	if (is_absent(value))
+		return (false);
+	if (amount_parse(value, a) != AMOUNT_NONE &&
+	    !summary_accepts(&a->number))
+		a->kind = AMOUNT_NONE;
+	(void)skipped_values_add(&s->by_kind[a->kind], value);
+	return (a->kind != AMOUNT_NONE);
+}
+
+static struct summary **
+slot_of(const struct stats *s, size_t row, enum amount_kind kind)
+{
+	assert(row < s->nrows && kind != AMOUNT_NONE);
+	return (kind == AMOUNT_DURATION ? &s->rows[row].durations :
+					  &s->rows[row].numbers);
+}
+
+bool
+stats_add(struct stats *s, size_t row, const struct amount *a)
+{
+	struct summary **summary;
+
+	if (row == s->nrows) {
+		if (BK_ARRAY_GROW(s->rows, s->nrows) == -1)
+			return (false);
+		s->rows[s->nrows++] = (struct stats_row){0};
+		s->size += sizeof(*s->rows);
+	}
+	summary = slot_of(s, row, a->kind);
+	if (*summary == NULL &&
+	    (*summary = calloc(1, sizeof(**summary))) == NULL)
+		return (false);
+	s->size -= summary_size(*summary);
+	if (!summary_add(*summary, &a->number))
+		return (false);
+	s->size += summary_size(*summary);
+	return (true);
+}
+
+static void
+warn_of_skipped(const struct stats *s, const char *key)
+{
+	const struct skipped_values *texts = &s->by_kind[AMOUNT_NONE];
+	const struct skipped_values *others =
+	    &s->by_kind[s->kind == AMOUNT_NUMBER ? AMOUNT_DURATION :
+						   AMOUNT_NUMBER];
+	/* The larger group supplies the example. */
+	struct skipped_values all =
+	    others->count > texts->count ? *others : *texts;
+
+	all.count = others->count + texts->count;
+	skipped_values_warn(&all, "stats", key, s->kind, true);
+}
+
+void
+stats_finish(struct stats *s, const char *key)
+{
+	s->kind = s->by_kind[AMOUNT_DURATION].count >
+		s->by_kind[AMOUNT_NUMBER].count ?
+	    AMOUNT_DURATION :
+	    AMOUNT_NUMBER;
+	for (size_t i = 0; i < s->nrows; i++)
+		if (*slot_of(s, i, s->kind) != NULL)
+			summary_finish(*slot_of(s, i, s->kind));
+	warn_of_skipped(s, key);
+	if (s->nentries > 0 && !s->has_key)
+		bk_log(BK_LOG_WARNING,
+		    "--stats: none of the selected entries has the key '%s'",
+		    key);
+}
+
+const struct summary *
+stats_summary(const struct stats *s, size_t row)
+{
+	return (*slot_of(s, row, s->kind));
+}
+
+static void
+free_summary(struct summary *summary)
+{
+	if (summary != NULL)
+		summary_fini(summary);
+	free(summary);
+}
+
+void
+stats_fini(struct stats *s)
+{
+	for (size_t i = 0; i < s->nrows; i++) {
+		free_summary(s->rows[i].numbers);
+		free_summary(s->rows[i].durations);
+	}
+	for (size_t i = 0; i < AMOUNT_KINDS; i++)
+		skipped_values_fini(&s->by_kind[i]);
+	free(s->rows);
+}

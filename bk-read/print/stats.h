@@ -1,0 +1,36 @@
+/* stats.h - sorts the values of --stats by kind, and keeps the summaries of each row. */
+#ifndef READ_STATS_H
+#define READ_STATS_H
+
+#include "bk-read/fields/skipped_values.h"
+#include "bk-read/print/summary.h"
+
+/* The more frequent kind is known only at the end, so a row has a summary of each. */
+struct stats_row {
+	struct summary *numbers, *durations; /* NULL while they are empty. */
+};
+
+/* A zeroed struct is empty. */
+struct stats {
+	struct stats_row *rows;
+	size_t nrows;
+	size_t size; /* About how many bytes the rows take. */
+	int64_t nentries;
+	bool has_key; /* An entry had the key, even if without a value. */
+	struct skipped_values by_kind[AMOUNT_KINDS];
+	enum amount_kind kind; /* The choice of stats_finish(). */
+};
+
+/* Counts an entry's value, whose data is NULL without the key. Returns whether it is an
+ * amount that the caller must pass to stats_add(). */
+bool stats_parse(struct stats *s, struct bk_bytes value, struct amount *a);
+/* Adds an amount to a row, which is new if it equals s->nrows. Returns false when out of
+ * memory. */
+bool stats_add(struct stats *s, size_t row, const struct amount *a);
+/* Chooses the kind, and warns of the values that it leaves out. */
+void stats_finish(struct stats *s, const char *key);
+/* Returns a row's summary of the chosen kind, or NULL if it is empty. */
+const struct summary *stats_summary(const struct stats *s, size_t row);
+void stats_fini(struct stats *s);
+
+#endif
