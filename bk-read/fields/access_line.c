@@ -2,24 +2,24 @@
  * access_line.c - parses this format, which may have a prefix and further fields:
  *
  *	CLIENT IDENT USER [TIME] "METHOD PATH?QUERY HTTP/1.1" STATUS BYTES "REFERER" "AGENT"
+ *
+ * IDENT and USER may be absent, and CLIENT may be a list of forwarded addresses.
  */
 #include "bk-read/fields/access_line.h"
 
+#include "base/text/prefix.h"
+#include "bk-read/fields/span.h"
 #include "format/json_scan.h"
 #include "format/time/time_syntax.h"
 
+#include <ctype.h>
 #include <sys/param.h>
 
+#define TIME_MIN 10
 #define TIME_MAX 40
 
 const char *const access_keys[ACCESS_FIELDS] = {"client", "user", "method",
     "path", "query", "status", "bytes", "referer", "agent"};
-
-static inline struct bk_bytes
-between(const uint8_t *start, const uint8_t *end)
-{
-	return ((struct bk_bytes){start, (size_t)(end - start)});
-}
 
 /* Returns the word that ends at `end`. */
 static inline struct bk_bytes
@@ -27,33 +27,120 @@ word_before(const uint8_t *start, const uint8_t *end)
 {
 	const uint8_t *p = end;
 
-	while (p > start && p[-1] != ' ' && p[-1] != '\t')
+	while (p > start && !is_blank(p[-1]))
 		p--;
 	return (between(p, end));
 }
 
-/* Splits the text before the blank that precedes the time. */
-static bool
-split_head(struct bk_bytes head, struct bk_bytes *values)
+/* Returns the word that precedes `word` and one blank. It is empty if there is none. */
+static inline struct bk_bytes
+previous_word(const uint8_t *start, struct bk_bytes word)
+{
+	return (word_before(start, word.data - (word.data > start)));
+}
+
+static inline bool
+is_dash(struct bk_bytes word)
+{
+	return (word.len == 1 && *word.data == '-');
+}
+
+bool
+access_is_address(struct bk_bytes word)
+{
+	size_t dots = 0, colons = 0;
+
+	for (size_t i = 0; i < word.len && word.data[i] != '%'; i++) {
+		uint8_t c = word.data[i];
+
+		dots += c == '.';
+		colons += c == ':';
+		if (!isxdigit(c) && strchr(".:,[]()\"", c) == NULL)
+			return (false);
+	}
+	/* A time of day has two colons, but not in a row. */
+	return (dots >= 3 || colons >= 7 ||
+	    (colons >= 2 && bk_contains(word, "::")));
+}
+
+/* Returns the first address of the list that ends with `word`, without the quotes or
+ * parentheses around the list. */
+static struct bk_bytes
+first_client(const uint8_t *start, struct bk_bytes word)
+{
+	const uint8_t *comma;
+
+	for (struct bk_bytes before;
+	     (before = previous_word(start, word)).len > 0 &&
+	     before.data[before.len - 1] == ',' &&
+	     (access_is_address(before) || bk_contains(before, "unknown,"));)
+		word = before;
+	if ((comma = memchr(word.data, ',', word.len)) != NULL)
+		word = between(word.data, comma);
+	if (word.len > 2 && (*word.data == '"' || *word.data == '(')) {
+		word = between(word.data + 1, word.data + word.len);
+		word.len -= word.data[word.len - 1] == '"' ||
+		    word.data[word.len - 1] == ')';
+	}
+	return (word);
+}
+
+/* Returns IDENT, which is nearly always "-". The name of a user can contain blanks. */
+static struct bk_bytes
+find_ident(const uint8_t *start, struct bk_bytes last_word)
+{
+	for (const uint8_t *p = last_word.data; p - start > 3; p--)
+		if (memcmp(p - 3, " - ", 3) == 0)
+			return (between(p - 2, p - 1));
+	return (previous_word(start, last_word));
+}
+
+/* A prefix has any number of words, so only an address shows that fields are absent. */
+void
+access_head_split(struct bk_bytes head, struct bk_bytes values[ACCESS_FIELDS])
 {
 	const uint8_t *start = head.data, *end = start + head.len;
-	struct bk_bytes user = word_before(start, end), ident;
+	struct bk_bytes last = word_before(start, end);
+	struct bk_bytes second = previous_word(start, last);
+	struct bk_bytes third = previous_word(start, second), client,
+			user = {0};
+	bool ends_with_client = !is_dash(last) && access_is_address(last) &&
+	    !(is_dash(second) && access_is_address(third));
 
-	if (user.len == 0 || user.data == start)
-		return (false);
-	/* The name of a user can contain blanks, and IDENT is nearly always "-". */
-	ident = word_before(start, user.data - 1);
-	for (const uint8_t *p = user.data; p - start > 3; p--) {
-		if (memcmp(p - 3, " - ", 3) == 0) {
-			ident = between(p - 2, p - 1);
-			break;
-		}
+	if (ends_with_client || second.len == 0) {
+		client = last;
+	} else if (third.len == 0 ||
+	    (!is_dash(second) && access_is_address(second))) {
+		client = second;
+		if (!is_dash(last))
+			user = last;
+	} else {
+		struct bk_bytes ident = find_ident(start, last);
+
+		client = previous_word(start, ident);
+		user = between(ident.data + ident.len + 1, end);
 	}
-	if (ident.len == 0 || ident.data == start)
-		return (false);
-	values[ACCESS_USER] = between(ident.data + ident.len + 1, end);
-	values[ACCESS_CLIENT] = word_before(start, ident.data - 1);
-	return (values[ACCESS_CLIENT].len > 0);
+	/* Apache writes an empty user as "". */
+	if (user.len == 2 && bk_begins_with(user, "\"\""))
+		user.len = 0;
+	values[ACCESS_USER] = user;
+	if (client.len > 0)
+		values[ACCESS_CLIENT] = first_client(start, client);
+}
+
+/* Removes the scheme and the host of an absolute URL. */
+static struct bk_bytes
+path_of_url(struct bk_bytes url)
+{
+	const uint8_t *p = url.data, *end = p + url.len;
+
+	while (p < end && isalpha(*p))
+		p++;
+	if (p == url.data || !bk_begins_with(between(p, end), "://"))
+		return (url);
+	p += strlen("://");
+	p = memchr(p, '/', (size_t)(end - p));
+	return (p != NULL ? between(p, end) : bk_text_bytes("/"));
 }
 
 /* A malformed request has no method, path or query. */
@@ -76,6 +163,8 @@ split_request(const uint8_t *start, const uint8_t *end, struct bk_bytes *values)
 	mark = memchr(p, '?', (size_t)(end - p));
 	values[ACCESS_METHOD] = between(start, p - 1);
 	values[ACCESS_PATH] = between(p, mark != NULL ? mark : end);
+	if (*p != '/')
+		values[ACCESS_PATH] = path_of_url(values[ACCESS_PATH]);
 	if (mark != NULL)
 		values[ACCESS_QUERY] = between(mark + 1, end);
 }
@@ -89,11 +178,14 @@ take_number(const uint8_t **p, const uint8_t *end, struct bk_bytes *value)
 
 	if (end - *p < 2 || **p != ' ')
 		return (false);
-	for (at = start = *p + 1; at < end && bk_time_is_digit(*at);)
+	start = *p + 1;
+	/* A server writes "-" if it has no number. HAProxy also writes -1 and +123. */
+	for (at = start + (*start == '-' || *start == '+');
+	     at < end && bk_time_is_digit(*at);)
 		at++;
-	*p = at + (at == start && *at == '-');
+	*p = at;
 	*value = between(start, *p);
-	return (value->len > 0 && (*p == end || **p == ' ' || **p == '\t'));
+	return (value->len > 0 && (*p == end || is_blank(**p)));
 }
 
 static inline bool
@@ -109,16 +201,10 @@ take_quoted(const uint8_t **p, const uint8_t *end, struct bk_bytes *value)
 	return (true);
 }
 
-/* A server writes "-" if it has sent no response. */
-static inline bool
-is_status(struct bk_bytes number)
-{
-	return (number.len == 3 || *number.data == '-');
-}
-
 /* Splits a line whose time ends with the bracket at `close`. */
 static bool
-split_at(struct bk_bytes line, const uint8_t *close, struct bk_bytes *values)
+split_at(struct bk_bytes line, const uint8_t *close, struct bk_bytes *values,
+    struct bk_bytes *head)
 {
 	size_t reach = MIN((size_t)(close - line.data), TIME_MAX);
 	const uint8_t *open = memrchr(close - reach, '[', reach);
@@ -126,12 +212,13 @@ split_at(struct bk_bytes line, const uint8_t *close, struct bk_bytes *values)
 	struct bk_bytes request;
 
 	if (open == NULL || open == line.data || open[-1] != ' ' ||
-	    !bk_time_is_digit(open[1]) || !take_quoted(&p, end, &request) ||
+	    close - open <= TIME_MIN || !bk_time_is_digit(open[1]) ||
+	    !take_quoted(&p, end, &request) ||
 	    !take_number(&p, end, &values[ACCESS_STATUS]) ||
-	    !is_status(values[ACCESS_STATUS]) ||
-	    !take_number(&p, end, &values[ACCESS_BYTES]) ||
-	    !split_head(between(line.data, open - 1), values))
+	    !take_number(&p, end, &values[ACCESS_BYTES]))
 		return (false);
+	*head = between(line.data, open - 1);
+	values[ACCESS_CLIENT].data = values[ACCESS_USER].data = NULL;
 	for (size_t i = ACCESS_METHOD; i <= ACCESS_QUERY; i++)
 		values[i].data = NULL;
 	values[ACCESS_REFERER].data = values[ACCESS_AGENT].data = NULL;
@@ -142,12 +229,14 @@ split_at(struct bk_bytes line, const uint8_t *close, struct bk_bytes *values)
 }
 
 bool
-access_line_split(struct bk_bytes line, struct bk_bytes values[ACCESS_FIELDS])
+access_line_split(struct bk_bytes line, struct bk_bytes values[ACCESS_FIELDS],
+    struct bk_bytes *head)
 {
 	const uint8_t *p = line.data, *end = p + line.len;
 
 	for (; (p = memchr(p, ']', (size_t)(end - p))) != NULL; p++)
-		if (end - p > 2 && p[2] == '"' && split_at(line, p, values))
+		if (end - p > 2 && p[2] == '"' &&
+		    split_at(line, p, values, head))
 			return (true);
 	return (false);
 }

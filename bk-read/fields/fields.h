@@ -28,6 +28,15 @@ const struct bk_bytes *fields_read(struct fields *f, struct bk_bytes payload,
 /* Returns whether the key with this index is also the name of a group of --grep. */
 bool fields_is_group(const struct fields *f, size_t key);
 
+/* The next three functions tell more about the entry that was read last. */
+
+/* If the key's value is an array, returns each of its members once, and then NULL data. */
+struct bk_bytes fields_next_member(struct fields *f, size_t key);
+/* If a line has the key beyond a flaw in its JSON, returns that line, and else NULL data. */
+struct bk_bytes fields_unread_line(const struct fields *f, size_t key);
+/* Returns whether colour codes were removed from the entry. */
+bool fields_had_colours(const struct fields *f);
+
 typedef void fields_key_fn(void *arg, struct bk_bytes key);
 /* Makes fields_read() call `fn` for each key that it scans. If an entry lacks a wanted key,
  * these are all its top-level keys. */

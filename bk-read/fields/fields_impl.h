@@ -4,10 +4,29 @@
 
 #include "bk-read/fields/access_line.h"
 #include "bk-read/fields/fields.h"
+#include "bk-read/fields/span.h"
 #include "bk-read/journal/short.h"
 #include "bk-read/match/envelope.h"
 #include "bk-read/match/expression.h"
 #include "format/json_scan.h"
+
+/* Where in a line a value was found. The highest rank wins, and within it the last value. */
+enum rank {
+	RANK_NONE,
+	RANK_OBJECT, /* A JSON object that follows "=" or does not end the line. */
+	RANK_INNER_PAIR, /* A pair in single quotes, or after the flaw of an object. */
+	RANK_PAIR,
+	RANK_ACCESS,
+	RANK_FINAL_OBJECT,
+};
+
+/* How a value is written. */
+enum spelling {
+	SPELLING_PLAIN,
+	SPELLING_ACCESS, /* It may have the escapes of a web server. */
+	SPELLING_LOGFMT, /* It was quoted, and may have escapes. */
+	SPELLING_JSON,
+};
 
 struct key {
 	const char *text;
@@ -16,13 +35,28 @@ struct key {
 	/* The field of an access log with this name, or else ACCESS_FIELDS. */
 	enum access_field access;
 	bool is_group;
-	/* The last value that the current scan has found, with its quotes and escapes. */
+
+	/* The best value so far in the current line. */
+	enum rank rank;
+	enum spelling spelling;
 	struct bk_bytes raw;
-	/* The last member whose name is the key's part before its first dot. */
-	struct bk_bytes parent;
+	/* The last member of the current object with this name, and the last one whose name is
+	 * the key's part before its first dot. */
+	struct bk_bytes member, parent;
 	/* The name of some member is a longer prefix of the key, as a.b is of a.b.c. */
 	bool has_other_parent;
-	struct bk_buf decoded;
+
+	/* The results of fields_next_member() and fields_unread_line(). */
+	struct bk_json_scan array;
+	bool is_journal_list;
+	struct bk_bytes unread_line;
+	struct bk_buf decoded, without_colours;
+};
+
+/* An object that json_object_scan() has read. */
+struct object {
+	struct bk_bytes text; /* It extends to the end of the line. */
+	struct bk_json_scan scan;
 };
 
 struct fields {
@@ -36,7 +70,11 @@ struct fields {
 	struct expression *expressions;
 	size_t nexpressions;
 	struct envelope envelope;
-	struct bk_buf member_name;
+	struct bk_bytes line; /* The line that is being read. */
+	bool
+	    wants_head; /* The client or the user of an access log is wanted. */
+	/* The space for decoded names, a member of an array, and the journal's MESSAGE. */
+	struct bk_buf member_name, pair_name, member, message, plain_message;
 	struct short_format short_format;
 	bool lacks_memory;
 	const char *failure; /* Why an expression could not search the entry. */
@@ -49,11 +87,23 @@ void groups_compile(struct fields *f);
 /* Sets the keys that are groups. `text` is the payload without its envelope. */
 void groups_read(struct fields *f, struct bk_bytes text,
     struct bk_bytes payload);
-/* Sets the missing keys from the object that ends the line. Returns the offset of that
- * object, or else line.len. */
-size_t json_members_read(struct fields *f, struct bk_bytes line);
-/* Sets the missing keys from the pairs that begin before the offset `limit`. */
-void pairs_read(struct fields *f, struct bk_bytes line, size_t limit);
+
+/* Returns whether a brace is followed by a quoted key and a colon. */
+bool json_begins_object(const uint8_t *brace, const uint8_t *end);
+/* Reads the members of the object with which `text` begins. */
+void json_object_scan(struct fields *f, struct object *o, struct bk_bytes text);
+/* Offers the members of the object that was scanned last. Unless `pair` is empty, the object
+ * is the value of that key, and PAIR.name is offered too. */
+void json_object_offer(struct fields *f, const struct object *o, enum rank rank,
+    struct bk_bytes pair);
+/* Notes that the line has a member with this name outside the JSON that could be read. */
+void json_note_stray_member(struct fields *f, struct bk_bytes name);
+/* Returns the value of a member, as JSON, or NULL data. */
+struct bk_bytes json_member(struct fields *f, struct bk_bytes object,
+    struct bk_bytes name);
+
+/* Offers the pairs and objects of f->line that begin before `limit`. */
+void pairs_read(struct fields *f, const uint8_t *limit);
 
 static inline uint8_t *
 reserve(struct fields *f, struct bk_buf *b, size_t len)
@@ -84,38 +134,26 @@ set_value(struct fields *f, size_t i, struct bk_bytes value)
 	f->values[i] = value;
 }
 
+static inline void
+offer(struct key *k, enum rank rank, enum spelling spelling,
+    struct bk_bytes raw)
+{
+	if (rank >= k->rank) {
+		k->rank = rank;
+		k->spelling = spelling;
+		k->raw = raw;
+	}
+}
+
 static inline bool
-is_blank(uint8_t c)
+may_be_wanted(const struct fields *f, struct bk_bytes name)
 {
-	return (c == ' ' || c == '\t');
+	return (name.len == 0 || f->initials[*name.data]);
 }
 
 static inline void
-begin_scan(struct fields *f)
+watch(const struct fields *f, struct bk_bytes name)
 {
-	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
-		k->raw.data = k->parent.data = NULL;
-		k->has_other_parent = false;
-	}
-}
-
-/* Records a member or pair in each key that it matches, or of which it may be a parent. */
-static inline void
-offer(struct fields *f, struct bk_bytes name, struct bk_bytes value)
-{
-	if (name.len > 0 && !f->initials[*name.data])
-		return;
-	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
-		if (name.len < k->head_len || name.len > k->name.len ||
-		    memcmp(name.data, k->name.data, name.len) != 0)
-			continue;
-		if (name.len == k->name.len)
-			k->raw = value;
-		else if (name.len == k->head_len)
-			k->parent = value;
-		else
-			k->has_other_parent = true;
-	}
 	if (f->watcher != NULL)
 		f->watcher(f->watcher_arg, name);
 }

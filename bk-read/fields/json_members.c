@@ -1,106 +1,182 @@
-/* json_members.c - takes fields from the JSON object that ends a line. */
+/* json_members.c - takes fields from a JSON object, which may be flawed or cut off. */
 #include "bk-read/fields/fields_impl.h"
 
-#include "format/journal_json.h"
+bool
+json_begins_object(const uint8_t *brace, const uint8_t *end)
+{
+	const uint8_t *p = skip_blanks(brace + 1, end);
 
+	return (p < end && *p == '"' &&
+	    (p = bk_json_string_end(p, end)) < end &&
+	    comes_next(p + 1, end, ':'));
+}
+
+/* The name is also decoded if the member is broken. */
 static inline bool
 next_member(struct fields *f, struct bk_json_scan *s, struct bk_json_member *m)
 {
-	if (!bk_json_next(s, m))
-		return (false);
-	if (m->key_has_escapes)
+	bool is_complete = bk_json_next_lenient(s, m);
+
+	if ((is_complete || m->value.data != NULL) && m->key_has_escapes)
 		m->key = unescape(f, m->key, &f->member_name);
-	return (true);
+	return (is_complete);
 }
 
+/* Returns the last complete member with this name. Sets *broken to the rest of the text if
+ * the member with the flaw has the name. */
 static struct bk_bytes
-last_member(struct fields *f, struct bk_bytes object, struct bk_bytes name)
+last_member(struct fields *f, struct bk_bytes object, struct bk_bytes name,
+    struct bk_bytes *broken)
 {
+	struct bk_json_scan s = bk_json_scan(object);
 	struct bk_bytes value = {0};
 	struct bk_json_member m;
 
-	for (struct bk_json_scan s = bk_json_scan(object);
-	     next_member(f, &s, &m);)
+	*broken = value;
+	if (s.closer != '}')
+		return (value);
+	while (next_member(f, &s, &m))
 		if (bk_bytes_equal(m.key, name))
 			value = m.value;
+	if (m.value.data != NULL && bk_bytes_equal(m.key, name))
+		*broken = m.value;
 	return (value);
+}
+
+struct bk_bytes
+json_member(struct fields *f, struct bk_bytes object, struct bk_bytes name)
+{
+	return (last_member(f, object, name, &(struct bk_bytes){0}));
+}
+
+static inline struct bk_bytes
+after_dot(struct bk_bytes name, size_t dot)
+{
+	return (between(name.data + dot + 1, name.data + name.len));
 }
 
 /* Looks up a name such as a.b in a JSON value: first the member a.b, and then b inside the
- * member a. Returns NULL data if neither exists. */
+ * member a, even if that is broken. Returns NULL data if neither exists. */
 static struct bk_bytes
-descend(struct fields *f, struct bk_bytes object, struct bk_bytes name)
+descend(struct fields *f, struct key *k, struct bk_bytes object,
+    struct bk_bytes name)
 {
-	struct bk_bytes value = {0};
+	struct bk_bytes value = {0}, parent, broken;
 
-	if (object.data == NULL || *object.data != '{')
+	if (object.len == 0 || *object.data != '{')
 		return (value);
-	value = last_member(f, object, name);
-	for (size_t dot = 0; value.data == NULL && dot < name.len; dot++)
-		if (name.data[dot] == '.')
-			value = descend(f,
-			    last_member(f, object,
-				(struct bk_bytes){name.data, dot}),
-			    (struct bk_bytes){name.data + dot + 1,
-				name.len - dot - 1});
+	value = last_member(f, object, name, &broken);
+	if (broken.data != NULL)
+		k->unread_line = f->line;
+	for (size_t dot = 0; value.data == NULL && dot < name.len; dot++) {
+		if (name.data[dot] != '.')
+			continue;
+		parent = last_member(f, object,
+		    (struct bk_bytes){name.data, dot}, &broken);
+		value = descend(f, k, parent.data != NULL ? parent : broken,
+		    after_dot(name, dot));
+	}
 	return (value);
 }
 
-static bool
-scan_object(struct fields *f, struct bk_bytes object)
+/* Records a member in each key that it matches, or of which it may be a parent. */
+static inline void
+note_member(struct fields *f, struct bk_bytes name, struct bk_bytes value)
 {
-	struct bk_json_scan s = bk_json_scan(object);
+	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
+		if (name.len < k->head_len || name.len > k->name.len ||
+		    memcmp(name.data, k->name.data, name.len) != 0)
+			continue;
+		if (name.len == k->name.len)
+			k->member = value;
+		else if (name.len == k->head_len)
+			k->parent = value;
+		else
+			k->has_other_parent = true;
+	}
+	watch(f, name);
+}
+
+void
+json_object_scan(struct fields *f, struct object *o, struct bk_bytes text)
+{
 	struct bk_json_member m;
 
-	begin_scan(f);
-	while (next_member(f, &s, &m))
-		offer(f, m.key, m.value);
-	return (s.is_valid);
+	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
+		k->member.data = k->parent.data = NULL;
+		k->has_other_parent = false;
+	}
+	o->text = text;
+	for (o->scan = bk_json_scan(text); next_member(f, &o->scan, &m);)
+		if (may_be_wanted(f, m.key))
+			note_member(f, m.key, m.value);
+}
+
+/* Returns whether `name` is the key, or its part after one of its dots. */
+static bool
+ends_key(const struct key *k, struct bk_bytes name)
+{
+	size_t at = k->name.len - name.len;
+
+	return (name.len <= k->name.len &&
+	    (at == 0 || k->name.data[at - 1] == '.') &&
+	    memcmp(k->name.data + at, name.data, name.len) == 0);
+}
+
+void
+json_note_stray_member(struct fields *f, struct bk_bytes name)
+{
+	for (struct key *k = f->keys; k < f->keys + f->n; k++)
+		if (ends_key(k, name))
+			k->unread_line = f->line;
+}
+
+/* Notes each "NAME": after a flaw. The quotes need not be paired there. */
+static void
+note_unread_members(struct fields *f, const uint8_t *p, const uint8_t *end)
+{
+	for (const uint8_t *name = NULL;
+	     (p = memchr(p, '"', (size_t)(end - p))) != NULL; name = ++p)
+		if (name != NULL && comes_next(p + 1, end, ':'))
+			json_note_stray_member(f, between(name, p));
 }
 
 static struct bk_bytes
-decode_json(struct fields *f, struct key *k)
+find_member(struct fields *f, const struct object *o, struct key *k)
 {
-	struct bk_bytes value;
-	uint8_t *out;
-
-	if (*k->raw.data == '"')
-		return (unescape(f, bk_json_unquote(k->raw), &k->decoded));
-	if (f->o->journal && *k->raw.data == '[' &&
-	    (out = reserve(f, &k->decoded, k->raw.len)) != NULL &&
-	    bk_journal_last_value(k->raw, out, &value))
-		return (value.data != NULL ? value : bk_text_bytes("null"));
-	return (k->raw);
+	if (k->member.data != NULL)
+		return (k->member);
+	if (k->has_other_parent || o->scan.flaw != NULL)
+		return (descend(f, k, o->text, k->name));
+	if (k->parent.data != NULL)
+		return (
+		    descend(f, k, k->parent, after_dot(k->name, k->head_len)));
+	return (k->member);
 }
 
-size_t
-json_members_read(struct fields *f, struct bk_bytes line)
+static inline bool
+is_inside_pair(const struct key *k, struct bk_bytes pair)
 {
-	struct bk_bytes object = line;
+	return (pair.len > 0 && pair.len < k->name.len &&
+	    k->name.data[pair.len] == '.' &&
+	    memcmp(k->name.data, pair.data, pair.len) == 0);
+}
 
-	while (object.len > 0 && is_blank(object.data[object.len - 1]))
-		object.len--;
-	if (object.len == 0 || object.data[object.len - 1] != '}')
-		return (line.len);
-	if (*object.data != '{' || !scan_object(f, object)) {
-		size_t start = bk_json_object_start(object);
+void
+json_object_offer(struct fields *f, const struct object *o, enum rank rank,
+    struct bk_bytes pair)
+{
+	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
+		struct bk_bytes value = {0};
 
-		object =
-		    (struct bk_bytes){object.data + start, object.len - start};
-		if (!scan_object(f, object))
-			return (line.len);
+		if (is_inside_pair(k, pair))
+			value = descend(f, k, o->text,
+			    after_dot(k->name, pair.len));
+		if (value.data == NULL)
+			value = find_member(f, o, k);
+		if (value.data != NULL)
+			offer(k, rank, SPELLING_JSON, value);
 	}
-	for (size_t i = 0; i < f->n; i++) {
-		struct key *k = &f->keys[i];
-
-		if (k->raw.data == NULL && k->has_other_parent)
-			k->raw = descend(f, object, k->name);
-		else if (k->raw.data == NULL && k->parent.data != NULL)
-			k->raw = descend(f, k->parent,
-			    (struct bk_bytes){k->name.data + k->head_len + 1,
-				k->name.len - k->head_len - 1});
-		if (k->raw.data != NULL && f->values[i].data == NULL)
-			set_value(f, i, decode_json(f, k));
-	}
-	return ((size_t)(object.data - line.data));
+	if (o->scan.flaw != NULL)
+		note_unread_members(f, o->scan.flaw, o->scan.end);
 }

@@ -1,60 +1,313 @@
-/* pairs.c - takes fields from key=value pairs, with logfmt's quoting. */
+/*
+ * pairs.c - finds the key=value pairs of a line, and the JSON objects between and in them.
+ *
+ * The take_*() functions read what begins at `p`, and return the position after it.
+ */
 #include "bk-read/fields/fields_impl.h"
 
-#include "base/text/prefix.h"
+#include <ctype.h>
 
-/* Finds the pairs that begin before the offset `limit`. A word ends at a blank outside
- * quotes. A quote that is never closed is ordinary text, unless it begins a value. */
-static void
-scan_pairs(struct fields *f, struct bk_bytes line, size_t limit)
+/* auditd puts this between a record and its translated fields. */
+#define GROUP_SEPARATOR '\035'
+
+enum byte_class { ORDINARY, BLANK, EQUALS, QUOTE, APOSTROPHE, OPENER, CLOSER };
+
+static const uint8_t classes[UINT8_MAX + 1] = {[' '] = BLANK,
+    ['\t'] = BLANK,
+    [GROUP_SEPARATOR] = BLANK,
+    ['='] = EQUALS,
+    ['"'] = QUOTE,
+    ['\''] = APOSTROPHE,
+    ['('] = OPENER,
+    ['['] = OPENER,
+    ['{'] = OPENER,
+    ['<'] = OPENER,
+    [')'] = CLOSER,
+    [']'] = CLOSER,
+    ['}'] = CLOSER,
+    ['>'] = CLOSER};
+
+struct scan {
+	struct fields *f;
+	const uint8_t *end;
+	/* An unquoted value that reaches `end` continues up to here. */
+	const uint8_t *value_end;
+	enum rank rank;
+	bool has_pairs;
+	bool is_quoted;   /* The text is the inside of single quotes. */
+	bool lacks_quote; /* No further double quote is closed. */
+	/* The scan is in an object that is never closed, where a further object is only a part.
+	 * In a cut line, an unclosed string extends to the end. */
+	bool is_in_object, is_cut;
+};
+
+static void scan_text(struct scan *s, const uint8_t *p);
+
+static inline const uint8_t *
+skip_ordinary(const uint8_t *p, const uint8_t *end)
 {
-	const uint8_t *end = line.data + limit,
-		      *line_end = line.data + line.len;
-	bool has_quotes = true;
+	while (p < end && classes[*p] == ORDINARY)
+		p++;
+	return (p);
+}
 
-	for (const uint8_t *p = line.data; p < end; p += p < end) {
-		const uint8_t *word = p, *value = NULL, *close;
+static inline void
+offer_pair(const struct scan *s, enum rank rank, struct bk_bytes name,
+    enum spelling spelling, struct bk_bytes value)
+{
+	struct fields *f = s->f;
 
-		while (p < end && *p != '=' && *p != '"' && !is_blank(*p))
-			p++;
-		if (p > word && p < end && *p == '=')
-			value = ++p;
-		for (; p < end && !is_blank(*p); p++) {
-			if (*p != '"' || (!has_quotes && p != value))
-				continue;
-			if ((close = bk_json_string_end(p, end)) < end)
-				p = close;
-			else if (p == value)
-				p = end - 1;
-			else
-				has_quotes = false;
+	if (!may_be_wanted(f, name))
+		return;
+	for (struct key *k = f->keys; k < f->keys + f->n; k++)
+		if (bk_bytes_equal(name, k->name))
+			offer(k, rank, spelling, value);
+	watch(f, name);
+}
+
+static inline bool
+is_object(const struct scan *s, const uint8_t *p)
+{
+	return (*p == '{' && !s->is_in_object && json_begins_object(p, s->end));
+}
+
+/* `pair` is the key whose value is the object, or empty. If the object is never closed, the
+ * scan continues after its last complete member: a program may have shortened it. */
+static const uint8_t *
+take_object(struct scan *s, const uint8_t *p, struct bk_bytes pair)
+{
+	bool follows_key = p > s->f->line.data && p[-1] == '=', is_last;
+	const uint8_t *end;
+	struct object o;
+
+	json_object_scan(s->f, &o, between(p, s->end));
+	end = o.scan.flaw == NULL ? o.scan.at : bk_json_object_end(o.text);
+	is_last =
+	    end != NULL ? skip_blanks(end, s->end) == s->end : !s->has_pairs;
+	json_object_offer(s->f, &o,
+	    is_last && !follows_key && !s->is_quoted ? RANK_FINAL_OBJECT :
+						       RANK_OBJECT,
+	    pair);
+	if (end != NULL)
+		return (end);
+	scan_text(&(struct scan){s->f, s->end, s->end, RANK_INNER_PAIR,
+		      .is_quoted = s->is_quoted, .is_in_object = true,
+		      .is_cut = is_last},
+	    o.scan.at);
+	return (s->end);
+}
+
+/* Reads a quoted text that is not a value. A quote that is never closed is ordinary text, and
+ * so is one that only the first key of an object would close. */
+static const uint8_t *
+take_string(struct scan *s, const uint8_t *p)
+{
+	const uint8_t *close =
+	    s->lacks_quote ? s->end : bk_json_string_end(p, s->end);
+
+	if (close == s->end) {
+		s->lacks_quote = true;
+		return (s->is_cut ? s->end : p + 1);
+	}
+	return (is_object(s, close - 1) ? p + 1 : close + 1);
+}
+
+/* Returns whether a value can end before `p`. */
+static inline bool
+is_boundary(const struct scan *s, const uint8_t *p)
+{
+	return (p == s->end || (classes[*p] != ORDINARY && *p != '=') ||
+	    *p == ',' || *p == ';' || *p == ':' || *p == '.');
+}
+
+/* `value` is an unquoted value so far, with all its brackets closed. Returns whether the
+ * bracket after it closes something else. In -> and =>, the last byte is no bracket. */
+static inline bool
+is_foreign_closer(const struct scan *s, struct bk_bytes value)
+{
+	const uint8_t *p = value.data + value.len;
+
+	return (is_boundary(s, p + 1) &&
+	    (*p != '>' || (value.len > 0 && isalnum(p[-1]))));
+}
+
+/* Removes a final comma or semicolon, and then an unmatched quote. */
+static inline struct bk_bytes
+trim_value(struct bk_bytes value, const uint8_t *lone_quote)
+{
+	const uint8_t *end = value.data + value.len;
+
+	end -= end > value.data && (end[-1] == ',' || end[-1] == ';');
+	return (between(value.data, lone_quote == end - 1 ? lone_quote : end));
+}
+
+static inline const uint8_t *
+take_unquoted(struct scan *s, const uint8_t *p, struct bk_bytes *value)
+{
+	const uint8_t *start = p, *lone_quote = NULL, *next;
+
+	for (size_t depth = 0;
+	     (p = skip_ordinary(p, s->end)) < s->end && classes[*p] != BLANK;
+	     p = next) {
+		enum byte_class class = classes[*p];
+
+		next = p + 1;
+		if (is_object(s, p)) {
+			next = take_object(s, p, (struct bk_bytes){0});
+		} else if (class == OPENER) {
+			depth++;
+		} else if (class == CLOSER && depth > 0) {
+			depth--;
+		} else if (class == CLOSER &&
+		    is_foreign_closer(s, between(start, p))) {
+			break;
+		} else if (class == APOSTROPHE) {
+			lone_quote = lone_quote == NULL ? p : NULL;
+		} else if (class == QUOTE) {
+			if (depth > 0 || !is_boundary(s, next))
+				next = take_string(s, p);
+			if (next == p + 1)
+				lone_quote = p;
 		}
-		if (value != NULL)
-			offer(f,
-			    (struct bk_bytes){word, (size_t)(value - 1 - word)},
-			    (struct bk_bytes){value,
-				(size_t)((p < end ? p : line_end) - value)});
+	}
+	*value = trim_value(between(start, p < s->end ? p : s->value_end),
+	    lone_quote);
+	return (p);
+}
+
+/* Reads a value in single quotes, and the pairs inside it. The apostrophe of "can't" does not
+ * close the value. */
+static const uint8_t *
+take_single_quoted(struct scan *s, const uint8_t *p, struct bk_bytes name)
+{
+	const uint8_t *start = ++p;
+	struct scan inner;
+
+	while (p < s->end &&
+	    (*p != '\'' || (p + 1 < s->end && (isalnum(p[1]) || p[1] > '~'))))
+		p += *p == '\\' && p + 1 < s->end ? 2 : 1;
+	offer_pair(s, s->rank, name, SPELLING_LOGFMT, between(start, p));
+	if (!s->is_quoted) {
+		inner = (struct scan){s->f, p, p, RANK_INNER_PAIR,
+		    .is_quoted = true, .is_in_object = s->is_in_object};
+		if (start < p && is_object(&inner, start))
+			start = take_object(&inner, start, name);
+		scan_text(&inner, start);
+	}
+	return (p + (p < s->end));
+}
+
+/* Returns the end of the JSON array at `p` if it is a whole value, and else NULL. */
+static const uint8_t *
+array_end(const struct scan *s, const uint8_t *p)
+{
+	struct bk_json_scan array = bk_json_scan(between(p, s->end));
+	struct bk_json_member m;
+
+	while (bk_json_next_lenient(&array, &m))
+		;
+	if (array.flaw != NULL)
+		return (NULL);
+	p = array.at;
+	return (p == s->end || classes[*p] == BLANK || classes[*p] == CLOSER ||
+		    *p == ',' || *p == ';' ?
+		p :
+		NULL);
+}
+
+static inline const uint8_t *
+take_value(struct scan *s, const uint8_t *p, struct bk_bytes name)
+{
+	enum spelling spelling = SPELLING_PLAIN;
+	uint8_t first = p < s->end ? *p : ' ';
+	struct bk_bytes value;
+	const uint8_t *end;
+
+	s->has_pairs = true;
+	if (first == '\'')
+		return (take_single_quoted(s, p, name));
+	if (first == '"') {
+		end = bk_json_string_end(p, s->end);
+		value = between(p + 1, end);
+		spelling = SPELLING_LOGFMT;
+		end += end < s->end;
+	} else if (first == '{' && is_object(s, p)) {
+		value = between(p, end = take_object(s, p, name));
+	} else if (first == '[' && (end = array_end(s, p)) != NULL) {
+		value = between(p, end);
+		spelling = SPELLING_JSON;
+	} else {
+		end = take_unquoted(s, p, &value);
+	}
+	offer_pair(s, s->rank, name, spelling, value);
+	return (end);
+}
+
+static struct bk_bytes
+unquote_key(struct fields *f, struct bk_bytes key)
+{
+	if (key.len < 2 || key.data[key.len - 1] != *key.data)
+		return (key);
+	return (unescape(f, bk_json_unquote(key), &f->pair_name));
+}
+
+/* Returns whether a string looks like the name of a member whose object was not recognized. */
+static bool
+is_stray_member(const struct scan *s, struct bk_bytes string)
+{
+	const uint8_t *p = string.data;
+
+	if (s->is_in_object || string.len < 2 ||
+	    !comes_next(p + string.len, s->end, ':'))
+		return (false);
+	while (p > s->f->line.data && is_blank(p[-1]))
+		p--;
+	return (p > s->f->line.data && p[-1] == ',');
+}
+
+/* A key begins after a blank, or after a bracket that it does not close. */
+static void
+scan_text(struct scan *s, const uint8_t *p)
+{
+	/* The start of the key, or NULL, and the one that applies after a closing bracket. */
+	const uint8_t *key = p, *outer_key = p, *next;
+
+	for (; (p = skip_ordinary(p, s->end)) < s->end; p = next) {
+		enum byte_class class = classes[*p];
+
+		next = p + 1;
+		if (class == EQUALS) {
+			if (key != NULL && key < p)
+				next = take_value(s, next,
+				    *key == '"' || *key == '\'' ?
+					unquote_key(s->f, between(key, p)) :
+					between(key, p));
+			key = outer_key = NULL;
+		} else if (class == BLANK) {
+			key = outer_key = next;
+		} else if (is_object(s, p)) {
+			next = take_object(s, p, (struct bk_bytes){0});
+			key = outer_key = NULL;
+		} else if (class == OPENER) {
+			outer_key = key;
+			key = next;
+		} else if (class == CLOSER) {
+			key = outer_key;
+		} else if (class == QUOTE) {
+			next = take_string(s, p);
+			if (is_stray_member(s, between(p, next)))
+				json_note_stray_member(s->f,
+				    bk_json_unquote(between(p, next)));
+			if (key != p || next == s->end || *next != '=')
+				key = NULL;
+		}
 	}
 }
 
 void
-pairs_read(struct fields *f, struct bk_bytes line, size_t limit)
+pairs_read(struct fields *f, const uint8_t *limit)
 {
-	begin_scan(f);
-	scan_pairs(f, line, limit);
-	for (size_t i = 0; i < f->n; i++) {
-		struct bk_bytes value = f->keys[i].raw;
-
-		if (value.data == NULL || f->values[i].data != NULL)
-			continue;
-		if (bk_begins_with(value, "\"")) {
-			const uint8_t *close = bk_json_string_end(value.data,
-			    value.data + value.len);
-
-			value.data++;
-			value.len = (size_t)(close - value.data);
-			value = unescape(f, value, &f->keys[i].decoded);
-		}
-		set_value(f, i, value);
-	}
+	scan_text(&(struct scan){f, limit, f->line.data + f->line.len,
+		      .rank = RANK_PAIR},
+	    f->line.data);
 }

@@ -7,12 +7,15 @@
  * - A word may follow an escape, such as \x22, that the index takes as a part of the word.
  * - A container runtime may have cut a long line, and with it a word, in two.
  * - JSON may spell a dot as \u002e, which hides a triple of words from the index.
- * - JSON may spell a letter or digit as an escape. If that hides a word, the entry is
- *   rejected even without an index, so that an index never changes the result.
+ * - JSON may spell a letter or digit as an escape, and a colour code may divide a word or a
+ *   triple. If that hides one, the entry is rejected even without an index, so that an index
+ *   never changes the result.
  */
 #include "bk-read/fields/required_words.h"
 
 #include "base/array.h"
+#include "base/text/prefix.h"
+#include "bk-read/fields/span.h"
 #include "bk-read/match/literal.h"
 #include "client/index/word_escapes.h"
 #include "format/json_scan.h"
@@ -29,12 +32,26 @@ required_words_fini(struct required_words *w)
 	for (size_t i = 0; i <= w->ndots; i++)
 		bk_buf_fini(&w->spellings[i]);
 	free(w->words);
+	free(w->triples);
 }
 
 static bool
 is_in_word(uint8_t c)
 {
 	return (c < 0x80 && isalnum(c));
+}
+
+/* Adds the triple that the last three words form. */
+static bool
+add_triple(struct required_words *w)
+{
+	struct bk_bytes last = w->words[w->nwords - 1];
+
+	if (BK_ARRAY_GROW(w->triples, w->ntriples) == -1)
+		return (false);
+	w->triples[w->ntriples++] =
+	    between(w->words[w->nwords - 3].data, last.data + last.len);
+	return (true);
 }
 
 /* With `joins`, the word follows the previous one and a dot. */
@@ -62,6 +79,7 @@ bool
 required_words_add(struct required_words *w, struct bk_bytes value)
 {
 	const uint8_t *p = value.data, *end = p + value.len;
+	size_t njoined = 0;
 
 	for (bool follows_number = false; p < end; p++) {
 		struct bk_bytes word = {p, 0};
@@ -74,6 +92,9 @@ required_words_add(struct required_words *w, struct bk_bytes value)
 		for (; is_in_word(*p); p++)
 			word.len++;
 		if (is_usable && word.len > 0 && !add_word(w, word, joins))
+			return (false);
+		njoined = joins ? njoined + 1 : 1;
+		if (njoined >= 3 && !add_triple(w))
 			return (false);
 		follows_number = is_usable && isdigit(*word.data);
 	}
@@ -113,14 +134,40 @@ has_word(struct bk_bytes text, struct bk_bytes word, bool ignore_case)
 }
 
 bool
+required_words_occur(const struct required_words *w, struct bk_bytes text)
+{
+	for (size_t i = 0; i < w->nwords; i++)
+		if (!has_word(text, w->words[i], w->ignore_case))
+			return (false);
+	return (true);
+}
+
+/* Returns whether the index finds the triples in a text, or an escaped dot in their place. */
+static bool
+has_triples(const struct required_words *w, struct bk_bytes text)
+{
+	bool has_all = true;
+
+	for (size_t i = 0; has_all && i < w->ntriples; i++)
+		has_all = has_word(text, w->triples[i], true);
+	for (size_t i = 1; !has_all && i <= w->ndots; i++)
+		if (has_word(text, w->alternatives[i], true))
+			return (true);
+	return (has_all);
+}
+
+bool
 required_words_are_hidden(const struct required_words *w,
-    struct bk_bytes payload)
+    struct bk_bytes payload, bool is_suspect)
 {
 	struct bk_time_context times = {0};
 	const uint8_t *newline;
 
-	if (w->nwords == 0 ||
-	    memmem(payload.data, payload.len, "\\u00", 4) == NULL)
+	if (w->nwords == 0)
+		return (false);
+	if (!is_suspect &&
+	    (memchr(payload.data, '\\', payload.len) == NULL ||
+		!bk_contains(payload, "\\u00")))
 		return (false);
 	if ((newline = memchr(payload.data, '\n', payload.len)) != NULL) {
 		struct bk_bytes line = {payload.data,
@@ -129,10 +176,7 @@ required_words_are_hidden(const struct required_words *w,
 		if (bk_container_line_locate(line, &times).is_partial)
 			return (false);
 	}
-	for (size_t i = 0; i < w->nwords; i++)
-		if (!has_word(payload, w->words[i], w->ignore_case))
-			return (true);
-	return (false);
+	return (!required_words_occur(w, payload) || !has_triples(w, payload));
 }
 
 void

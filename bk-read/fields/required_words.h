@@ -12,6 +12,8 @@ struct required_words {
 	/* The words that every match contains, and the longest of them. */
 	struct bk_bytes *words, longest;
 	size_t nwords;
+	struct bk_bytes *triples; /* See index_keys.h. */
+	size_t ntriples;
 	/* The texts of an index query. The first has all words, and each other one is a word
 	 * after an escaped dot. */
 	struct bk_buf spellings[1 + DOTS_MAX];
@@ -26,9 +28,12 @@ bool required_words_add(struct required_words *w, struct bk_bytes value);
 /* See the operation `skip` of a sieve. */
 size_t required_words_skip(const struct required_words *w,
     struct bk_bytes text);
-/* Returns whether escaped letters or digits hide a word of an entry that otherwise matches. */
+/* Returns whether a text contains all the words. */
+bool required_words_occur(const struct required_words *w, struct bk_bytes text);
+/* Returns whether the index or the scan could rule out an entry that otherwise matches. Unless
+ * `is_suspect`, only escaped letters and digits can be the cause. */
 bool required_words_are_hidden(const struct required_words *w,
-    struct bk_bytes payload);
+    struct bk_bytes payload, bool is_suspect);
 /* Adds the words to an index query. */
 void required_words_narrow(const struct required_words *w,
     struct bk_index_query *query);

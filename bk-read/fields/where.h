@@ -11,7 +11,7 @@
 struct where;
 
 /* The operations of a sieve whose state is a struct where. Its test returns BK_MATCH_NOTED
- * if only values that are not numbers keep an entry from matching. */
+ * if only values that are not numbers, or keys beyond a flaw in JSON, keep an entry from matching. */
 extern const struct bk_sieve_ops where_ops;
 
 /* Exits with a usage error that names `option` if a condition is invalid. Returns NULL when
@@ -28,10 +28,10 @@ bool where_uses_index(const struct where *w);
 /* Adds to an index query what every match contains. */
 void where_narrow(const struct where *w, struct bk_index_query *query);
 
-/* For an entry whose result is BK_MATCH_NOTED, counts the values that are not numbers. With
- * `warns`, reports the first such value of each condition at once. */
+/* For an entry whose result is BK_MATCH_NOTED, counts what could not be judged. With `warns`,
+ * reports the first case of each kind at once. */
 void where_count(struct where *w, struct bk_bytes payload, bool warns);
-/* Warns how many values of each condition were not numbers. */
+/* Warns of those counts. */
 void where_report(const struct where *w);
 
 #endif

@@ -1,7 +1,8 @@
-/* envelope.c - removes the envelopes of CRI and Docker, and the CR of CRLF. */
+/* envelope.c - removes the envelopes of CRI and Docker, colour codes, and the CR of CRLF. */
 #include "bk-read/match/envelope.h"
 
 #include "base/text/prefix.h"
+#include "client/index/word_escapes.h"
 #include "format/json_scan.h"
 #include "format/split/container_line.h"
 
@@ -11,6 +12,7 @@ void
 envelope_fini(struct envelope *e)
 {
 	bk_buf_fini(&e->unwrapped);
+	bk_buf_fini(&e->without_colours);
 	bk_buf_fini(&e->without_crs);
 }
 
@@ -24,8 +26,8 @@ may_have_envelope(struct bk_bytes payload)
 	    *payload.data == '\0' || bk_begins_with(payload, DOCKER_START));
 }
 
-struct bk_bytes
-envelope_remove(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
+static inline struct bk_bytes
+unwrap(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
 {
 	struct bk_bytes rest = payload;
 	struct bk_container_line line;
@@ -55,6 +57,54 @@ envelope_remove(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
 		if (rest.len == 0)
 			return ((struct bk_bytes){start, (size_t)(to - start)});
 	}
+}
+
+/* Returns whether the backslash at `p` is itself escaped, as in \\u001b. */
+static bool
+is_escaped_backslash(const uint8_t *start, const uint8_t *p)
+{
+	const uint8_t *first = p;
+
+	while (*p == '\\' && first > start && first[-1] == '\\')
+		first--;
+	return ((p - first) % 2 == 1);
+}
+
+struct bk_bytes
+envelope_remove_colours(struct bk_bytes text, struct bk_buf *space,
+    bool *lacks_memory)
+{
+	struct bk_bytes code = bk_find_colour(text);
+	uint8_t *start, *to;
+
+	if (code.data == NULL)
+		return (text);
+	if ((start = to = bk_buf_reserve(space, text.len)) == NULL) {
+		*lacks_memory = true;
+		return (text);
+	}
+	for (; code.data != NULL; code = bk_find_colour(text)) {
+		size_t len = (size_t)(code.data - text.data) + code.len;
+
+		to = mempcpy(to, text.data,
+		    is_escaped_backslash(text.data, code.data) ?
+			len :
+			len - code.len);
+		text = (struct bk_bytes){text.data + len, text.len - len};
+	}
+	to = mempcpy(to, text.data, text.len);
+	return ((struct bk_bytes){start, (size_t)(to - start)});
+}
+
+struct bk_bytes
+envelope_remove(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
+{
+	struct bk_bytes text = unwrap(e, payload, lacks_memory);
+	struct bk_bytes plain =
+	    envelope_remove_colours(text, &e->without_colours, lacks_memory);
+
+	e->had_colours = plain.len != text.len;
+	return (plain);
 }
 
 struct bk_bytes

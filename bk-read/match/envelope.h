@@ -6,19 +6,24 @@
 
 /* The memory for the results. To initialize the struct, zero it. */
 struct envelope {
-	struct bk_buf unwrapped, without_crs;
+	struct bk_buf unwrapped, without_colours, without_crs;
+	bool
+	    had_colours; /* The last envelope_remove() has removed a colour code. */
 	struct bk_time_context times;
 };
 
 void envelope_fini(struct envelope *e);
 
-/* The results of these two functions are valid until their next call. When out of memory,
+/* The results of these functions are valid until their next call. When out of memory,
  * they set *lacks_memory and return the argument. */
 
 /* Returns what a container wrote to the stream of the entry's first line, or the payload if
- * that line has no envelope. Partial lines are joined. */
+ * that line has no envelope. Partial lines are joined, and colour codes are removed. */
 struct bk_bytes envelope_remove(struct envelope *e, struct bk_bytes payload,
     bool *lacks_memory);
+/* Returns the text without the colour codes of word_escapes.h. It is in `space` if it had any. */
+struct bk_bytes envelope_remove_colours(struct bk_bytes text,
+    struct bk_buf *space, bool *lacks_memory);
 /* Returns the text without the CR at the end of each line. */
 struct bk_bytes envelope_remove_crs(struct envelope *e, struct bk_bytes text,
     bool *lacks_memory);

@@ -55,7 +55,7 @@ bk_json_string_end(const uint8_t *quote, const uint8_t *end)
 static long
 hex_escape(const uint8_t *p, const uint8_t *end, char letter, int n)
 {
-	char digits[5] = "";
+	char digits[9] = "";
 
 	if (end - p < 2 + n || p[0] != '\\' || p[1] != (uint8_t)letter)
 		return (-1);
@@ -71,6 +71,17 @@ bk_json_has_hex_escape(uint8_t byte)
 	return (byte < ' ' || byte > '~' || byte == '"' || byte == '\\');
 }
 
+static void
+put_utf8(long c, uint8_t **out)
+{
+	static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+	int more = (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
+
+	*(*out)++ = (uint8_t)(lead[more] | c >> (6 * more));
+	while (more-- > 0)
+		*(*out)++ = (uint8_t)(0x80 | ((c >> (6 * more)) & 0x3f));
+}
+
 /* Decode the escape at p, advance *out, and return the length of the escape. */
 static size_t
 decode_escape(const uint8_t *p, const uint8_t *end, uint8_t **out)
@@ -83,9 +94,7 @@ decode_escape(const uint8_t *p, const uint8_t *end, uint8_t **out)
 	    ['n'] = '\n',
 	    ['r'] = '\r',
 	    ['t'] = '\t'};
-	static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
 	long c, low;
-	int more;
 
 	if (end - p > 1 && bytes[p[1]] != 0) {
 		*(*out)++ = bytes[p[1]];
@@ -103,10 +112,7 @@ decode_escape(const uint8_t *p, const uint8_t *end, uint8_t **out)
 		c = 0x10000 + ((c - 0xd800) << 10) + (low - 0xdc00);
 	else if (c >= 0xd800 && c < 0xe000)
 		c = REPLACEMENT;
-	more = (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
-	*(*out)++ = (uint8_t)(lead[more] | c >> (6 * more));
-	while (more-- > 0)
-		*(*out)++ = (uint8_t)(0x80 | ((c >> (6 * more)) & 0x3f));
+	put_utf8(c, out);
 	return (c >= 0x10000 ? 12 : 6);
 }
 
@@ -119,6 +125,36 @@ bk_json_unescape(struct bk_bytes text, uint8_t *out)
 	while (p < end)
 		if (*p == '\\')
 			p += decode_escape(p, end, &to);
+		else
+			*to++ = *p++;
+	return ((size_t)(to - out));
+}
+
+/* Like decode_escape(), with the escapes that Go and Python also write. */
+static size_t
+decode_logfmt_escape(const uint8_t *p, const uint8_t *end, uint8_t **out)
+{
+	long c = hex_escape(p, end, 'U', 8);
+
+	if (c >= 0x80 && c <= 0x10ffff && (c < 0xd800 || c >= 0xe000)) {
+		put_utf8(c, out);
+		return (10);
+	}
+	if (end - p < 2 || (p[1] != 'a' && p[1] != 'v' && p[1] != '\''))
+		return (decode_escape(p, end, out));
+	*(*out)++ = p[1] == 'a' ? '\a' : p[1] == 'v' ? '\v' : '\'';
+	return (2);
+}
+
+size_t
+bk_logfmt_unescape(struct bk_bytes text, uint8_t *out)
+{
+	const uint8_t *p = text.data, *end = p + text.len;
+	uint8_t *to = out;
+
+	while (p < end)
+		if (*p == '\\')
+			p += decode_logfmt_escape(p, end, &to);
 		else
 			*to++ = *p++;
 	return ((size_t)(to - out));
@@ -205,6 +241,27 @@ skip_scalar(const uint8_t *start, const uint8_t *end)
 	return (skip_digits(p + (p < end && (*p == '+' || *p == '-')), end));
 }
 
+/* Skip what programs write in place of an absent or masked value. */
+static const uint8_t *
+skip_placeholder(const uint8_t *p, const uint8_t *end)
+{
+	if (*p == ',' || *p == '}' || *p == ']')
+		return (p);
+	if (*p != '*')
+		return (*p == '-' ? p + 1 : NULL);
+	while (p < end && *p == '*')
+		p++;
+	return (p);
+}
+
+INLINE const uint8_t *
+skip_simple(const uint8_t *start, const uint8_t *end, bool is_lenient)
+{
+	const uint8_t *p = skip_scalar(start, end);
+
+	return (p == NULL && is_lenient ? skip_placeholder(start, end) : p);
+}
+
 /* Skip what precedes a value inside the brackets that `closer` ends: a comma, unless the
  * value is the first, and in an object its key. */
 INLINE const uint8_t *
@@ -233,9 +290,11 @@ closer_of(uint8_t c)
 	return (c == '{' ? '}' : c == '[' ? ']' : 0);
 }
 
-/* This function does not recurse, because the stack of a fiber is small. */
+/* Set *flaw to the start of each value in turn. This function does not recurse, because the
+ * stack of a fiber is small. */
 static __attribute__((noinline)) const uint8_t *
-skip_nested(const uint8_t *p, const uint8_t *end)
+skip_nested(const uint8_t *p, const uint8_t *end, bool is_lenient,
+    const uint8_t **flaw)
 {
 	uint8_t closers[DEPTH_MAX - 1] = {0};
 	struct bk_json_member m;
@@ -244,11 +303,12 @@ skip_nested(const uint8_t *p, const uint8_t *end)
 	for (;;) {
 		bool opens = closer_of(*p) != 0;
 
+		*flaw = p;
 		if (opens && depth == sizeof(closers))
 			return (NULL);
 		if (opens)
 			closers[depth++] = closer_of(*p++);
-		else if ((p = skip_scalar(p, end)) == NULL)
+		else if ((p = skip_simple(p, end, is_lenient)) == NULL)
 			return (NULL);
 		for (; depth > 0 && peek(&p, end) == closers[depth - 1]; p++) {
 			depth--;
@@ -291,13 +351,55 @@ bk_json_next(struct bk_json_scan *s, struct bk_json_member *m)
 	*m = (struct bk_json_member){0};
 	if ((value = skip_to_value(p, end, s->closer, s->has_begun, m)) ==
 		NULL ||
-	    (p = closer_of(*value) != 0 ? skip_nested(value, end) :
-					  skip_scalar(value, end)) == NULL)
+	    (p = closer_of(*value) != 0 ?
+		    skip_nested(value, end, false, &(const uint8_t *){0}) :
+		    skip_scalar(value, end)) == NULL)
 		return (false);
 	m->value = (struct bk_bytes){value, (size_t)(p - value)};
 	s->at = p;
 	s->has_begun = true;
 	return (true);
+}
+
+/* Return whether a value whose last byte is `c` cannot continue. */
+INLINE bool
+ends_value(uint8_t c)
+{
+	return (c == '"' || c == '}' || c == ']' || c == 'e' || c == 'l');
+}
+
+bool
+bk_json_next_lenient(struct bk_json_scan *s, struct bk_json_member *m)
+{
+	const uint8_t *p = s->at, *end = s->end, *value;
+	uint8_t c = peek(&p, end);
+
+	m->key = m->value = (struct bk_bytes){0};
+	s->flaw = p;
+	if (p == end)
+		return (false);
+	if (c == s->closer) {
+		s->at = p + 1;
+		s->flaw = NULL;
+		return (false);
+	}
+	if ((value = skip_to_value(p, end, s->closer, s->has_begun, m)) == NULL)
+		return (false);
+	s->flaw = value;
+	p = closer_of(*value) != 0 ? skip_nested(value, end, true, &s->flaw) :
+				     skip_simple(value, end, true);
+	if (p != NULL) {
+		m->value = (struct bk_bytes){value, (size_t)(p - value)};
+		c = peek(&p, end);
+		if (c == ',' || c == s->closer ||
+		    (p == end && ends_value(value[m->value.len - 1]))) {
+			s->at = p;
+			s->has_begun = true;
+			return (true);
+		}
+	}
+	m->value = (struct bk_bytes){value, (size_t)(end - value)};
+	return (false);
 }
 
 uint8_t
@@ -323,22 +425,14 @@ bk_json_token(struct bk_bytes *rest, struct bk_bytes *string)
 	return (*p);
 }
 
-size_t
-bk_json_object_start(struct bk_bytes text)
+const uint8_t *
+bk_json_object_end(struct bk_bytes text)
 {
-	bool is_quoted = false;
+	struct bk_bytes string;
+	size_t depth = 0;
 
-	for (size_t at = text.len, depth = 0; at-- > 0;) {
-		uint8_t c = text.data[at];
-
-		/* A backslash cannot precede the quote that opens a string. */
-		if (c == '"')
-			is_quoted =
-			    !is_quoted || (at > 0 && text.data[at - 1] == '\\');
-		else if (!is_quoted && c == '}')
-			depth++;
-		else if (!is_quoted && c == '{' && --depth == 0)
-			return (at);
-	}
-	return (text.len);
+	for (uint8_t c; (c = bk_json_token(&text, &string)) != 0;)
+		if ((depth += (size_t)((c == '{') - (c == '}'))) == 0)
+			return (text.data);
+	return (NULL);
 }

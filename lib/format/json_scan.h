@@ -15,6 +15,8 @@ const uint8_t *bk_json_string_end(const uint8_t *quote, const uint8_t *end);
  * text, and return the length. An unpaired surrogate becomes U+FFFD. Web servers write
  * \xNN for quotes, backslashes and unprintable bytes; other unknown escapes are kept. */
 size_t bk_json_unescape(struct bk_bytes text, uint8_t *out);
+/* Like bk_json_unescape(), but also decode \a, \v, \' and a non-ASCII \UXXXXXXXX. */
+size_t bk_logfmt_unescape(struct bk_bytes text, uint8_t *out);
 /* Return whether all escapes in a text are those of JSON, with paired surrogates. */
 bool bk_json_has_valid_escapes(struct bk_bytes text);
 /* Return whether a byte is one of those for which \xNN is decoded. */
@@ -33,6 +35,7 @@ struct bk_json_scan {
 	bool has_begun; /* A member has been read. */
 	/* The closer has been read, and only white space follows it. */
 	bool is_valid;
+	const uint8_t *flaw; /* See bk_json_next_lenient(). */
 };
 
 struct bk_json_member {
@@ -48,12 +51,21 @@ bool bk_json_next(struct bk_json_scan *s, struct bk_json_member *m);
 
 /* The functions below are for text that may be malformed or cut off. */
 
+/*
+ * Like bk_json_next(), but "-", a run of "*" and nothing are values too, and only a complete
+ * member is returned. A number at the end of the text may have been cut off.
+ *
+ * After the last member, s->flaw is NULL, and s->at follows the closer. At a flaw, s->at
+ * follows the last complete member, and s->flaw precedes the flaw by at most one
+ * scalar and one key. The value of *m is then the rest of the text, or NULL data if no
+ * value began.
+ */
+bool bk_json_next_lenient(struct bk_json_scan *s, struct bk_json_member *m);
 /* Remove the next string, bracket, comma or colon from *rest, with any text before it.
  * Return its first byte, or 0 if there is none or the string is not closed. Set *string
  * to the text between a string's quotes. */
 uint8_t bk_json_token(struct bk_bytes *rest, struct bk_bytes *string);
-/* Return the offset of the opening brace that matches the closing one at the end of
- * `text`, or else text.len. */
-size_t bk_json_object_start(struct bk_bytes text);
+/* `text` begins with a brace. Return the byte after the matching one, or else NULL. */
+const uint8_t *bk_json_object_end(struct bk_bytes text);
 
 #endif

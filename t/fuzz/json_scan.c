@@ -14,14 +14,19 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct bk_journal_fields fields;
 	uint8_t *space;
 	bool is_valid;
+	struct bk_json_scan scan;
+	struct bk_json_member member;
 
 	/* jansson also counts a scalar towards its limit on the depth. */
 	if (size == 0 || size >= 4096 || (space = malloc(size)) == NULL)
 		return (0);
 	if (oracle_compare(text, &is_valid) != NULL ||
 	    bk_json_unescape(text, space) > size ||
-	    (data[size - 1] == '}' && bk_json_object_start(text) > size))
+	    bk_logfmt_unescape(text, space) > size)
 		abort();
+	for (scan = bk_json_scan(text); bk_json_next_lenient(&scan, &member);)
+		if (scan.at > data + size)
+			abort();
 	(void)bk_journal_parse(&fields, text, space);
 	for (rest = text; bk_journal_next(&rest, &part);)
 		(void)bk_journal_decode(part, (char *)space, size);

@@ -99,8 +99,9 @@ oracle_compare(struct bk_bytes text, bool *is_valid)
 	else if (theirs != NULL && !json_equal(ours, theirs))
 		problem = "the values differ";
 	else if (json_is_object(ours) && text.data[0] == '{' &&
-	    text.data[text.len - 1] == '}' && bk_json_object_start(text) != 0)
-		problem = "the backward scan misses the object's start";
+	    text.data[text.len - 1] == '}' &&
+	    bk_json_object_end(text) != text.data + text.len)
+		problem = "the search for the closing brace misses it";
 	json_decref(ours);
 	json_decref(theirs);
 	return (problem);

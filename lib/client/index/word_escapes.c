@@ -77,6 +77,37 @@ bk_escape_length(const uint8_t *text)
 	return (is_unicode_escape(text) ? UNICODE_LEN : 0);
 }
 
+/* Return the length of the ESC character at the end of the `n` bytes at `p`, or 0. */
+static size_t
+final_esc_length(const uint8_t *p, size_t n)
+{
+	if (n >= OCTAL_LEN && p[n - OCTAL_LEN] == '#' &&
+	    esc_length(p + n - OCTAL_LEN) == OCTAL_LEN)
+		return (OCTAL_LEN);
+	if (n >= UNICODE_LEN && p[n - UNICODE_LEN] == '\\' &&
+	    esc_length(p + n - UNICODE_LEN) == UNICODE_LEN)
+		return (UNICODE_LEN);
+	return (n > 0 && p[n - 1] == BK_ESC);
+}
+
+struct bk_bytes
+bk_find_colour(struct bk_bytes text)
+{
+	const uint8_t *p = text.data, *end = p + text.len;
+
+	while ((p = memchr(p, '[', (size_t)(end - p))) != NULL) {
+		size_t n = final_esc_length(text.data, (size_t)(p - text.data));
+		const uint8_t *start = p++ - n;
+
+		while (n > 0 && p < end && is_parameter(*p))
+			p++;
+		if (n > 0 && p < end && ends_colour(*p))
+			return (
+			    (struct bk_bytes){start, (size_t)(p + 1 - start)});
+	}
+	return ((struct bk_bytes){0});
+}
+
 static bool
 ends_with_colour(struct bk_bytes text)
 {
@@ -87,12 +118,7 @@ ends_with_colour(struct bk_bytes text)
 		return (false);
 	while (n > 0 && is_parameter(p[n - 1]))
 		n--;
-	if (n < 2 || p[--n] != '[')
-		return (false);
-	return (p[n - 1] == BK_ESC ||
-	    (n >= OCTAL_LEN && esc_length(p + n - OCTAL_LEN) == OCTAL_LEN) ||
-	    (n >= UNICODE_LEN &&
-		esc_length(p + n - UNICODE_LEN) == UNICODE_LEN));
+	return (n >= 2 && p[--n] == '[' && final_esc_length(p, n) > 0);
 }
 
 bool

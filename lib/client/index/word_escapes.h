@@ -21,5 +21,7 @@
 size_t bk_escape_length(const uint8_t *text);
 /* Return whether `text` ends with an escape. */
 bool bk_ends_with_escape(struct bk_bytes text);
+/* Return the first colour code in `text`, or NULL data. */
+struct bk_bytes bk_find_colour(struct bk_bytes text);
 
 #endif

@@ -8,6 +8,7 @@
 load ../../lib/shell/common
 load ../../lib/shell/damage
 load ../../lib/shell/index
+load read-fields
 
 setup() {
 	enter_own_folder
@@ -16,36 +17,10 @@ setup() {
 	logs=0
 }
 
-stamp=2026-03-09T14:05:07.123456789Z
-access='10.0.0.1 - amy [09/Mar/2026:14:05:07 +0100]'
-
-# store ENTRY...: stores a new log, and names it in $log.
-store() {
-	log=log$((++logs))
-	printf '%s\0' "$@" | bk-add -q0 "$log"
-}
-
-# has ENTRY WANT KEY...: the keys have the values in WANT, which "|" separates.
-has() {
-	local format got
-	store "$1"
-	printf -v format '%%{%s}|' "${@:3}"
-	got=$(bk-read "${options[@]}" -o "${format%|}" "$log")
-	[ "$got" = "$2" ] || fail "$1: got '$got', want '$2'"
-}
-
-# selects WANT OPTION...: bk-read selects the entries of $log with these ids, and does not warn.
-selects() {
-	run -0 --separate-stderr bk-read -o '%e ' "${@:2}" "$log"
-	[[ ${output% } = "$1" && -z $stderr ]] || fail "${*:2}: got '$output', want '$1'; $stderr"
-}
-
 refuses() {
 	run -64 --separate-stderr bk-read "${@:2}" app
 	[[ $stderr = *"$1"* ]] || fail "${*:2}: $stderr"
 }
-
-docker_line() { jq -cn --arg log "$1" "{\$log, stream: \"stdout\", time: \"$stamp\"}"; }
 
 @test "--where and %{KEY} agree with an independent parser on random entries" {
 	TMPDIR=$dir "$top/t/random/fields/run" "${SEED:-1}"
@@ -59,7 +34,7 @@ docker_line() { jq -cn --arg log "$1" "{\$log, stream: \"stdout\", time: \"$stam
 	has $'\xef\xbb\xbf{"\\u0061":"\xff"}' $'\xff' a
 	has '{"a":{"b":1,"c":{"d":2},"e.f":3},"a.b":4,"g.h":{"i":5}}' '4|2|3|5|' \
 	    a.b a.c.d a.e.f g.h.i a.b.c
-	for entry in '{"a":1} and more' '{"a":1' '{"a":1,}' '[{"a":1}]' '{a:1}' ''; do
+	for entry in '{"a":1' '{a:1}' ''; do
 		has "$entry" '' a
 	done
 }
@@ -74,7 +49,7 @@ docker_line() { jq -cn --arg log "$1" "{\$log, stream: \"stdout\", time: \"$stam
 	done
 	has "${access/amy/jo ann}"' "GET /a b HTTP/1.0" 401 0' '10.0.0.1|jo ann|/a b' client user path
 	has "$access"' "GET /" 200 1' /  path
-	has "$access"' "GET / HTTP/1.1" 2000 1' '' status
+	has "$access"' "GET / HTTP/1.1" 2xx 1' '' status
 	has "$access"' "GET /a HTTP/1.1" - - "-" "curl"' '10.0.0.1|/a|-|curl' client path status agent
 }
 
