@@ -1,40 +1,41 @@
-"""Finds the fields of an entry by the rules of bk-read(1), and shares no code with it.
+"""Finds the fields of an entry by the rules of bk-query(7), and shares no code with bk-read.
 
 A text is an entry's bytes, decoded as UTF-8 with surrogate escapes.
 """
 
 import json
 import re
-from typing import Any
 
-INSIDE = r'(?:[^"\\]|\\.)*'
+from lenient_json import INSIDE, Container, unescape
+
 CRI = re.compile(r"\d{4}-\d\d-\d\dT\S+ (stdout|stderr) ([PF]) (.*)", re.S)
+COLOUR = r"(?:\x1b|\\u001[bB]|#033)\[[0-9;:]*[mK]"
+ADDRESS = r"(?:\d+(?:\.\d+){3}|::1)"
 ACCESS = re.compile(
-    rf'(?:^| )(?P<client>\S+) - (?P<user>[^"\[]+) \[\d[^]]*] "(?P<request>{INSIDE})" '
-    rf'(?P<status>\d{{3}}|-) (?P<bytes>\d+|-)(?![^ \t])'
+    rf'(?:^| )(?P<client>{ADDRESS})(?:, ?{ADDRESS})*(?: -(?: (?P<user>[^"\[]*))?)? '
+    rf'\[\d[^]]*] "(?P<request>{INSIDE})" (?P<status>-?\d+|-) (?P<bytes>\d+|-)(?![^ \t])'
     rf'(?: "(?P<referer>{INSIDE})"(?: "(?P<agent>{INSIDE})")?)?')
-REQUEST = re.compile(r"(?P<method>[A-Z]+) (?P<path>[^?]+?)(?:\?(?P<query>.*?))? HTTP/\S+")
-WORD = re.compile(rf'(?:[^ \t"]|"{INSIDE}")+')
-PAIR = re.compile(rf'([^="]+)=(?:"({INSIDE})".*|(.*))')
+REQUEST = re.compile(r"(?P<method>[A-Z]+) (?:https?://[^/]*)?(?P<path>[^?]+?)"
+                     r"(?:\?(?P<query>.*?))? HTTP/\S+")
+OBJECT = rf'\{{\s*"{INSIDE}"\s*:'
+TOKEN = re.compile(rf'(?P<object>{OBJECT})'
+                   rf'|(?<![^ \t\x1d(\[{{])(?:"(?P<quoted>{INSIDE})"|(?P<key>[^\s="(\[{{]+))='
+                   rf'|"{INSIDE}(?P<closed>")?')
+SINGLE_QUOTED = re.compile(r"'((?:[^'\\]|\\.|'(?=\w))*)'?")
+SEVERITIES = "emerg alert crit err warning notice info debug".split()
+FACILITIES = ("kern user mail daemon auth syslog lpr news uucp cron authpriv ftp ntp audit "
+              "alert clock").split() + [f"local{n}" for n in range(8)]
 
 
-class Nested(str):
-    """Stands for an object or array, whose spelling the parser does not keep."""
+def without_colours(text: str) -> str:
+    return re.sub(rf"(\\\\)|{COLOUR}", lambda found: found[1] or "", text)
 
 
-def encode(text: str) -> bytes:
-    return text.encode("utf-8", "surrogateescape")
+def first_line(text: str) -> str:
+    return without_colours(text).split("\n")[0].removesuffix("\r")
 
 
-def unescape(text: str) -> str:
-    parts = re.findall(r"\\x[0-9a-fA-F]{2}|(?:\\u[0-9a-fA-F]{4})+|\\.|.", text, re.S)
-    return b"".join(
-        bytes.fromhex(part[2:]) if part.startswith("\\x") else
-        encode(json.loads(f'"{part}"') if part.startswith("\\") else part)
-        for part in parts).decode("utf-8", "surrogateescape")
-
-
-def first_line(entry: str) -> str:
+def unwrap(entry: str) -> str:
     text, own = "", None
     for line in entry.split("\n"):
         if cri := CRI.fullmatch(line):
@@ -45,46 +46,116 @@ def first_line(entry: str) -> str:
             stream, part = own, line + "\n"
         own = own or stream
         text += part if stream == own else ""
-    return text.split("\n")[0].removesuffix("\r")
+    return text
 
 
-def final_object(line: str) -> tuple[int, dict[str, Any]]:
-    for brace in re.finditer("{", line):
-        try:
-            return brace.start(), json.loads(line[brace.start():], parse_int=str,
-                                             parse_float=str, parse_constant=str)
-        except ValueError:
-            pass
-    return len(line), {}
+def trim(value: str) -> str:
+    """Remove the punctuation after an unquoted value."""
+    bare = value[:-1] if value.endswith((",", ";")) else value
+    for closer, opener in (")(", "][", "}{"):
+        if bare.endswith(closer) and bare.count(closer) > bare.count(opener):
+            return trim(bare[:-1])
+    return bare[:-1] if bare.endswith(("'", '"')) and bare.count(bare[-1]) % 2 else bare
 
 
-def member(value: Any, key: str) -> str | None:
-    if not isinstance(value, dict):
-        return None
-    if key in value:
-        found = value[key]
-        return (found if isinstance(found, str) else
-                Nested("{") if isinstance(found, (dict, list)) else json.dumps(found))
-    inner = (member(value.get(key[:dot.start()]), key[dot.end():])
-             for dot in re.finditer(r"\.", key))
-    return next((found for found in inner if found is not None), None)
+def closing_brace(line: str, start: int) -> int | None:
+    depth = 0
+    for token in re.finditer(rf'"{INSIDE}"?|[{{}}]', line[start:]):
+        depth += {"{": 1, "}": -1}.get(token[0], 0)
+        if depth == 0:
+            return start + token.end()
+    return None
 
 
-class Entry:
+class Line:
     def __init__(self, text: str):
-        self.text = text
-        self.line = first_line(text)
-        start, self.object = final_object(self.line)
-        self.others: dict[str, str] = {}
-        for word in WORD.finditer(self.line[:start]):
-            if pair := PAIR.fullmatch(word[0]):
-                self.others[pair[1]] = pair[3] if pair[2] is None else unescape(pair[2])
-        if access := ACCESS.search(self.line):
+        header = re.match(r"<(\d+)>", text)
+        self.text = text[header.end():] if header else text
+        self.syslog = {"severity": SEVERITIES[int(header[1]) % 8],
+                       "facility": FACILITIES[int(header[1]) // 8]} if header else {}
+        self.final: Container | None = None
+        self.access: dict[str, str] = {}
+        self.pairs: dict[str, str] = {}
+        self.inner: dict[str, str] = {}
+        # Each object, the key whose value it is, and its text beyond a flaw.
+        self.objects: list[tuple[Container, str | None, str]] = []
+        self.scan(self.text, self.pairs)
+        if access := ACCESS.search(self.text):
             parts = access.groupdict()
             if request := REQUEST.fullmatch(parts.pop("request")):
                 parts |= request.groupdict()
-            self.others |= {k: unescape(v) for k, v in parts.items() if v is not None}
+            self.access = {k: unescape(v) for k, v in parts.items() if v is not None}
+
+    def scan(self, text: str, pairs: dict[str, str], in_object: bool = False) -> None:
+        at = 0
+        while token := TOKEN.search(text, at):
+            key = token["key"] or token["quoted"] and unescape(token["quoted"])
+            if token["object"]:
+                at = token.start() + 1 if in_object else self.take_object(text, token.start(), None)
+            elif key:
+                pairs[key] = ""
+                pairs[key], at = self.take_value(text, token.end(), key, in_object)
+            elif token["closed"] or in_object and not self.pairs:
+                at = token.end()
+            else:
+                at = token.start() + 1
+
+    def take_object(self, text: str, start: int, key: str | None) -> int:
+        found = Container(text, start)
+        end = found.end or closing_brace(text, start)
+        self.objects.append((found, key, "" if found.end else text[found.flaw:]))
+        is_last = not text[end:].strip() if end else not self.pairs
+        if is_last and key is None and text is self.text:
+            self.final = found
+        if end is None:
+            self.scan(text[found.read:], self.inner, in_object=True)
+        return end or len(text)
+
+    def take_value(self, text: str, at: int, key: str, in_object: bool) -> tuple[str, int]:
+        if quoted := re.compile(rf'"({INSIDE})"?').match(text, at):
+            return unescape(quoted[1], is_pair=True), quoted.end()
+        if quoted := SINGLE_QUOTED.match(text, at):
+            self.scan(quoted[1], self.inner, in_object)
+            return unescape(quoted[1], is_pair=True), quoted.end()
+        if not in_object and re.match(OBJECT, text[at:]):
+            end = self.take_object(text, at, key)
+            return text[at:end], end
+        if text.startswith("[", at) and (array := Container(text, at)).end:
+            return array.text(text, at), array.end
+        word = re.split(r"[ \t\x1d]", text[at:])[0]
+        return trim(word), at + len(word)
+
+    def names_of(self, key: str) -> list[tuple[Container, str, str]]:
+        """Return each object with each name that the key has in it, the strongest first."""
+        return [(found, name, unread) for found, pair, unread in reversed(self.objects)
+                for name in dict.fromkeys([key.removeprefix(f"{pair}."), key])]
 
     def field(self, key: str) -> str | None:
-        found = member(self.object, key)
-        return found if found is not None else self.others.get(key)
+        values = [self.final.member(key) if self.final else None, self.access.get(key),
+                  self.pairs.get(key), self.inner.get(key),
+                  *(found.member(name) for found, name, _ in self.names_of(key))]
+        return next((value for value in values if value is not None), None)
+
+    def has_unread(self, key: str) -> bool:
+        endings = [key, *(key[dot.end():] for dot in re.finditer(r"\.", key))]
+        return any(found.is_broken_at(name) or any(f'"{end}":' in unread for end in endings)
+                   for found, name, unread in self.names_of(key))
+
+
+class Entry:
+    def __init__(self, text: str, is_journal: bool = False):
+        self.text = text
+        self.own: dict[str, str] = {}
+        if is_journal:
+            self.own = json.loads(text)
+            message = self.own["MESSAGE"]
+            text = self.own["MESSAGE"] = without_colours(
+                message if isinstance(message, str) else bytes(message).decode())
+        self.line = Line(first_line(text if is_journal else unwrap(text)))
+        self.known: dict[str, str | None] = {}
+
+    def field(self, key: str) -> str | None:
+        if key not in self.known:
+            values = [self.own.get(key), self.line.field(key), self.line.syslog.get(key)]
+            self.known[key] = next((value for value in values if value is not None), None)
+        return self.known[key]
