@@ -1,5 +1,6 @@
 # fields.bash: counts the paths of failed requests with bk-read, VictoriaLogs, jq and mawk,
-# and selects a request by its id. All answers must agree. Loaded by run.
+# summarizes their times, and selects a request by its id. All answers must agree. Loaded
+# by run.
 # shellcheck shell=bash disable=SC2016,SC2034,SC2154
 
 # store_requests FORMAT: stores a log on a new bookie as "app", and in log.zst.
@@ -62,6 +63,13 @@ measure_fields() {
 	while next_round 3; do
 		count_failures
 		against_stats "top paths, parsed when storing" "" ''
+	done
+	while next_round 3; do
+		search_ours --stats ms -o '%{path}'
+		cut -f 1,9 "$dir/ours.out" >"$dir/counts"
+		cost_of peer "$bookie" "$bin/bk-read" --tally -o '%{path}' app
+		cmp "$dir/counts" "$dir/peer.out" >&2 || die "the answers differ: --stats"
+		compare "CPU ms, --stats by path in JSON" --tally "${cost[ours,cpu]}" "${cost[peer,cpu]}" "<= 1.5"
 	done
 	"$bin/bk-ledger" index -q app || die "bk-ledger index"
 	"$bin/bk-ledger" compact -q || die "bk-ledger compact"

@@ -1,4 +1,4 @@
-"""tally.py SEED: checks random counts of bk-read --tally.
+"""tally.py SEED: checks random counts of bk-read --tally, and summaries of --stats.
 
 The expected rows come from the records that the lines were made of. The intervals come
 from watching a zone's clock tick, with Python's own reader of the time zone database.
@@ -9,14 +9,18 @@ import math
 import operator
 import os
 import random
+import re
 import subprocess
 import sys
 from bisect import bisect_right
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
+from decimal import Decimal
 from zoneinfo import ZoneInfo
+
+import figures
 
 HOUR, DAY, WEEK = 3600, 86400, 7 * 86400
 # Each zone changes its offset at that time, except for the last two.
@@ -41,9 +45,10 @@ NOTES = ["", "two words", "tab\there", "line\nbreak", "end\n", "back\\slash", '"
 OPERATORS: dict[str, Callable[[int, int], bool]] = {
     "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
     "=": operator.eq, "!=": operator.ne}
-QUERIES = 12
+QUERIES = 20
 
-Row = tuple[int | None, int, str | None]
+# The start of an interval, a count, the output of -o, and the figures of --stats by name.
+Row = tuple[int | None, int, str | None, dict[str, Decimal | None]]
 rng = random.Random(sys.argv[1])
 
 
@@ -52,16 +57,19 @@ class Record:
     log: str
     ms: int
     fields: dict[str, str]
+    took: figures.Value
 
 
 def to_line(r: Record) -> str:
     time = datetime.fromtimestamp(r.ms // 1000, timezone.utc)
     if r.log.endswith("access"):
         return (f'::1 - - [{time:%d/%b/%Y:%H:%M:%S %z}] "GET {r.fields["path"]}?q=1 '
-                f'HTTP/1.1" {r.fields["status"]} 502 "-" "curl"\n')
+                f'HTTP/1.1" {r.fields["status"]} 502 "-" "curl"'
+                + (f' took={r.took.text}\n' if "took" in r.fields else "\n"))
     fields = {"time": f"{time:%FT%T}.{r.ms % 1000:03}Z", **r.fields}
     if r.log.endswith("json"):
-        return json.dumps(fields, ensure_ascii=rng.random() < 0.5) + "\n"
+        line = json.dumps(fields, ensure_ascii=rng.random() < 0.5) + "\n"
+        return re.sub(f'(?<="took": )"({figures.JSON_LITERAL})"', r"\1", line)
     return " ".join(f"{key}={json.dumps(value, ensure_ascii=False)}"
                     for key, value in fields.items()) + "\n"
 
@@ -69,6 +77,7 @@ def to_line(r: Record) -> str:
 def store(name: str, change: int) -> list[Record]:
     """Stores three logs, whose times cluster around the change and on round minutes."""
     records = []
+    draw = figures.source(rng)
     for log in f"{name}.access", f"{name}.json", f"{name}.logfmt":
         own = []
         for _ in range(300):
@@ -82,7 +91,10 @@ def store(name: str, change: int) -> list[Record]:
                 ms -= ms % 1000
             elif rng.random() < 0.8:
                 fields["note"] = rng.choice(NOTES)
-            own.append(Record(log, ms, fields))
+            took = draw()
+            if took.text is not None:
+                fields["took"] = took.text
+            own.append(Record(log, ms, fields, took))
         own.sort(key=lambda r: r.ms + rng.randrange(60_000))
         subprocess.run(["bk-add", "-q", "--line-time", "--roll-size", "10k", log],
                        input="".join(map(to_line, own)).encode(), check=True)
@@ -109,27 +121,34 @@ def boundaries(zone: ZoneInfo, length: int, first: int, last: int) -> list[int]:
 
 
 def expect(records: list[Record], value: Callable[[Record], str] | None, zone: ZoneInfo,
-           length: int | None, period: tuple[int, int] | None) -> list[Row]:
+           length: int | None, period: tuple[int, int] | None,
+           kind: str | None) -> list[Row]:
+    """Returns the rows of --stats for values of this kind, or without one those of --tally."""
     starts: list[int | None] = [None] * len(records)
-    empty: list[int] = []
+    intervals: list[int] = []
     if length and (period or records):
         times = [r.ms // 1000 for r in records]
         first, last = (period[0], period[1] - 1) if period else (min(times), max(times))
         found = boundaries(zone, length, first, last)
         starts = [found[bisect_right(found, time) - 1] for time in times]
-        empty = sorted(set(found[bisect_right(found, first) - 1:]) - set(starts))
-    counts = Counter((start, value(r).removesuffix("\n") if value else None)
-                     for start, r in zip(starts, records))
-    rows: list[Row] = [(start, n, text) for (start, text), n in counts.items()]
-    rows += [(start, 0, None) for start in empty]
-    if not rows and not length and not value:
-        return [(None, 0, None)]
+        intervals = found[bisect_right(found, first) - 1:]
+    groups: dict[tuple[int | None, str | None], list[Decimal]] = defaultdict(list)
+    for start, r in zip(starts, records):
+        if kind in (None, r.took.kind):
+            text = value(r).removesuffix("\n") if value else None
+            groups[start, text].append(r.took.amount)
+    for start in set(intervals) - {start for start, _ in groups}:
+        groups[start, None] = []
+    if not groups and not length and not value:
+        groups[None, None] = []
+    rows = [(start, len(amounts), text, figures.summarize(amounts) if kind else {})
+            for (start, text), amounts in groups.items()]
     return sorted(rows, key=lambda row: (row[0], -row[1], (row[2] or "").encode()))
 
 
-def to_object(row: Row, zone: ZoneInfo) -> dict[str, int | str]:
-    start, count, value = row
-    members: dict[str, int | str] = {"count": count}
+def to_object(row: Row, zone: ZoneInfo) -> dict[str, object]:
+    start, count, value, summary = row
+    members: dict[str, object] = {"count": count, **summary}
     if start is not None:
         members.update(ts=start * 1000,
                        time=datetime.fromtimestamp(start, zone).isoformat())
@@ -144,13 +163,15 @@ def escape(value: str | None) -> str:
 def to_text(row: Row, zone: ZoneInfo, has_values: bool) -> str:
     members = to_object(row, zone)
     cells = [members["time"]] if "time" in members else []
-    cells += [row[1]] + [escape(row[2])] * has_values
+    cells += [row[1], *map(figures.to_text, row[3].values())]
+    cells += [escape(row[2])] * has_values
     return "\t".join(map(str, cells))
 
 
 def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool:
     """Checks one random query, and returns whether it has selected an entry."""
-    args = ["bk-read", "--tally", "--match", f"{name}.*"] + ["--merge"] * rng.randrange(2)
+    mode = rng.choice(["--tally", "--stats=took"])
+    args = ["bk-read", mode, "--match", f"{name}.*"] + ["--merge"] * rng.randrange(2)
     if rng.random() < 0.6:
         sign, limit = rng.choice(list(OPERATORS)), rng.choice([404, 500, 502])
         args += ["--where", f"status{sign}{limit}"]
@@ -177,19 +198,26 @@ def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool
         r"%{status}\n": lambda r: r.fields["status"] + "\n",
         "%{note}": lambda r: r.fields.get("note", "")}
     form = rng.choice(["", "", *formats])
-    rows = expect(records, formats.get(form), zone, length, period)
+    kind, skipped = None, 0
+    if mode != "--tally":
+        kind, skipped = figures.choose_kind([r.took for r in records])
+    rows = expect(records, formats.get(form), zone, length, period, kind)
     args += ["-o", form] if form else []
 
     def run(*more: str) -> list[str]:
-        return subprocess.check_output(
-            [*args, *more], env={**os.environ, "TZ": zone.key}, encoding="utf-8"
-        ).splitlines()
+        done = subprocess.run([*args, *more], env={**os.environ, "TZ": zone.key},
+                              encoding="utf-8", capture_output=True)
+        warned = re.findall(r"skipped (\d+) \w+ whose value is not a (\w+)", done.stderr)
+        if done.returncode != 0 or warned != [(str(skipped), kind)] * (skipped > 0):
+            sys.exit(f"FAILED: {args}: {skipped} values are not a {kind}: {done.stderr}")
+        return done.stdout.splitlines()
 
     as_printed = sorted(rows, key=lambda row: (row[0], -row[1], escape(row[2]).encode()))
     got, want = run(), [to_text(row, zone, bool(form)) for row in as_printed]
     if got != want:
         sys.exit(f"FAILED: TZ={zone.key} {args}: {sorted(set(got) ^ set(want))[:9]}")
-    if list(map(json.loads, run("-J"))) != [to_object(row, zone) for row in rows]:
+    objects = [json.loads(line, parse_float=Decimal) for line in run("-J")]
+    if objects != [to_object(row, zone) for row in rows]:
         sys.exit(f"FAILED: TZ={zone.key} {args}: -J differs")
     return bool(records)
 

@@ -180,6 +180,69 @@ cron_mail() {
 	[[ $(cron_mail) = *'web: '* ]]
 }
 
+# scrape_web FOLDER: runs the recipe's cron job, and saves what the node exporter then serves.
+scrape_web() {
+	PATH=$dir:$PATH sh -c "$(recipe 2 | sed -n 's/^\(\* \)\{5\}//p')"
+	mkdir -p "$1"
+	wait_until 60 curl -sf --noproxy '*' -m 20 -o "$1/node:n1" "http://$exporter/metrics"
+	grep -qx 'node_textfile_scrape_error 0' "$1/node:n1"
+}
+
+# web_alerts: prints the alerts that fire if the second scrape follows the first for 40 minutes.
+web_alerts() {
+	python3 "$top/t/lib/python/firing_alerts.py" before after 40 rules.yml
+}
+
+# next_run: dates the first scrape's file a minute back, as if cron had written it then.
+next_run() {
+	awk '/^node_textfile_mtime/ { $2 = sprintf("%.0f", $2 - 60) } 1' after/node:n1 >before/node:n1
+	scrape_web after
+}
+
+@test "Dashboards and alerts with Prometheus: errors, a silent host and a stopped job fire" {
+	local exporter
+	exporter=127.0.0.1:$(free_port)
+	mkdir textfiles before
+	recipe 1 | sed "s,/var/lib/prometheus/node-exporter,$dir/textfiles," >web-metrics
+	chmod +x web-metrics
+	recipe 2 | crontab -n -
+	recipe 3 >rules.yml
+	start node prometheus-node-exporter --web.listen-address="$exporter" \
+	    --web.disable-exporter-metrics --collector.disable-defaults \
+	    --collector.textfile --collector.textfile.directory=textfiles
+	{ seq -f 'status=200 request_time=%gms' 95 && seq -f 'status=502 request_time=%gms' 96 100; } |
+	    bk-add -q web.1
+	echo 'status=200 request_time=2s' | bk-add web.2
+	prints_nothing scrape_web after
+	diff - <(grep ^web_ after/node:n1) <<-'END'
+		web_errors{log="web.1"} 5
+		web_p50_seconds{log="web.1"} 0.05
+		web_p50_seconds{log="web.2"} 2
+		web_p99_seconds{log="web.1"} 0.099
+		web_p99_seconds{log="web.2"} 2
+		web_requests{log="web.1"} 100
+		web_requests{log="web.2"} 1
+	END
+	next_run
+	[ "$(web_alerts)" = '' ]
+	cp after/node:n1 before
+	[ "$(web_alerts)" = WebHostSilent ]
+
+	echo status=500 | bk-add web.1
+	next_run
+	[ "$(web_alerts)" = WebErrors ]
+	seq -f 'status=200 request_time=%gs' 100 | bk-add web.1
+	bk-ledger delete -y web.2
+	echo "$(date -d '6 minutes ago' -Is) status=500 request_time=1s" | bk-add --line-time web.2
+	next_run
+	[ "$(web_alerts)" = WebHostSilent ]
+	next_run
+	[ "$(web_alerts)" = '' ]
+	BK_CLUSTER=local:$dir/absent next_run
+	[ "$(web_alerts)" = WebHostSilent ]
+	[ "$(ls textfiles)" = web.prom ]
+}
+
 @test "Newest entries of all hosts: twenty whole entries are printed in time order" {
 	local n host
 	for n in {1..90}; do
