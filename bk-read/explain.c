@@ -1,4 +1,4 @@
-/* explain.c - looks for the reason why no entry was printed. */
+/* explain.c - looks for the reason why the output is empty or misleading. */
 #include "bk-read/explain.h"
 
 #include "base/log/log.h"
@@ -6,6 +6,7 @@
 #include "bk-read/select/sample.h"
 #include "bk-read/select/start.h"
 
+#include <inttypes.h>
 #include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
@@ -97,14 +98,34 @@ explain_where(struct sources *all)
 	bool has_searched =
 	    run->status == EX_OK && run->o->count != 0 && run->o->last != 0;
 	size_t n = MIN(run->n, SAMPLED_LOGS);
+	bool lists_values = isatty(STDERR_FILENO) && run->o->skip == 0;
 	struct sample *sample;
 
 	(void)output_flush(all->printer.out);
 	where_report(run->o->where);
 	if (!has_searched || run->nread > 0 || !bk_log_shows(BK_LOG_WARNING) ||
-	    (sample = sample_new(run->o)) == NULL)
+	    (sample = sample_new(run->o, lists_values)) == NULL)
 		return;
 	for (size_t i = 0; i < n; i++)
 		sample_add(sample, &all->items[i * run->n / n]->select);
 	sample_finish(sample);
+}
+
+void
+explain_format(struct sources *all)
+{
+	const struct run *run = &all->run;
+
+	if (run->format_keys != NULL &&
+	    !key_survey_is_complete(run->format_keys)) {
+		(void)output_flush(all->printer.out);
+		key_survey_warn(run->format_keys, "option -o: the selection of entries");
+	}
+	if (run_count_distorts_tally(run) && run->left == 0) {
+		(void)output_flush(all->printer.out);
+		bk_log(BK_LOG_WARNING,
+		    "-c limits entries, not rows, so %s has counted only the first %" PRId64
+		    "; for the top rows, use '| head -n %" PRId64 "' instead",
+		    options_tally_name(run->o), run->o->count, run->o->count);
+	}
 }

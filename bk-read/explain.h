@@ -6,7 +6,9 @@
 
 /* Call this after a successful run that has printed nothing. */
 void explain_empty_output(struct sources *all);
-/* Warns about values that are not numbers and, if nothing matched, about unknown keys. */
+/* Warns about values that are not numbers and, if nothing matched, about the conditions. */
 void explain_where(struct sources *all);
+/* Warns of a key of -o that no selected entry had, and of a tally that -c has cut off. */
+void explain_format(struct sources *all);
 
 #endif

@@ -156,6 +156,7 @@ read_sources(struct sources *all)
 		bk_opt_suggest_quotes();
 	if (o->where != NULL)
 		explain_where(all);
+	explain_format(all);
 	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
 	    !o->follow)
 		explain_empty_output(all);
@@ -208,6 +209,21 @@ on_store_failed(void *arg, enum bk_status status)
 	run_stop(run);
 }
 
+/* In a tally or on a terminal, looks for the keys of -o. Returns false when out of memory. */
+static bool
+survey_format_keys(struct run *run)
+{
+	const struct options *o = run->o;
+	size_t n = o->output_keys.n - (o->stats != NULL);
+
+	if (n == 0 || !bk_log_shows(BK_LOG_WARNING) ||
+	    (!o->tally && !isatty(STDERR_FILENO)))
+		return (true);
+	run->format_keys =
+	    key_survey_new(&o->field_options, o->output_keys.values, n);
+	return (run->format_keys != NULL);
+}
+
 /* Finds the sources to read. Returns an exit status. */
 static int
 prepare(struct sources *all)
@@ -222,7 +238,7 @@ prepare(struct sources *all)
 	all->run.stop = reads_nothing(o);
 	all->printer.round =
 	    bk_timer_new(all->run.s->loop, resume_printing, all);
-	if (all->printer.round == NULL)
+	if (all->printer.round == NULL || !survey_format_keys(&all->run))
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	if (o->matcher != NULL &&
 	    (all->run.sieve = bk_sieve_new(all->run.s->loop, &matcher_ops,
@@ -322,6 +338,7 @@ main(int argc, char **argv)
 	tally_fini(&tally);
 	merge_free(all.merge);
 	bk_sieve_free(all.run.sieve);
+	key_survey_free(all.run.format_keys);
 	matcher_free(o.matcher);
 	if (o.where != NULL)
 		where_ops.free(o.where);

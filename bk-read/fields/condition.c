@@ -1,6 +1,7 @@
 /* condition.c - parses a condition of --where, and applies it to a value. */
 #include "bk-read/fields/condition.h"
 
+#include "bk-read/fields/spelling.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/words.h"
 #include "config/opt/opt.h"
@@ -12,17 +13,12 @@
 
 enum { LESS = 1, EQUAL = 2, GREATER = 4, UNEQUAL = LESS | GREATER };
 
-/* The first match wins, so "<=" must precede "<". A sign with a `correction` is refused. */
+/* The first match wins, so "<=" must precede "<". */
 static const struct sign {
 	const char *text;
 	enum comparison kind;
 	unsigned accepts;
-	const char *correction;
 } signs[] = {
-    {"==", .correction = "="},
-    {"=~", .correction = "~"},
-    {"!==", .correction = "!="},
-    {"!=~", .correction = "!~"},
     {"=", COMPARES_TEXT, .accepts = EQUAL},
     {"!=", COMPARES_TEXT, .accepts = UNEQUAL},
     {"~", COMPARES_PATTERN, .accepts = EQUAL},
@@ -80,7 +76,8 @@ set_value(struct condition *c, const char *text)
 	if (out == NULL)
 		return (false);
 	c->value.data = out;
-	if (*value.data != '"') {
+	c->is_quoted = *value.data == '"';
+	if (!c->is_quoted) {
 		memcpy(out, value.data, value.len);
 		c->value.len = value.len;
 		return (true);
@@ -96,22 +93,6 @@ set_value(struct condition *c, const char *text)
 	return (true);
 }
 
-/* Returns whether the text after an "=" shows that >= or <= was written backwards. */
-static bool
-is_reversed_comparison(const char *value)
-{
-	struct bk_bytes rest;
-	struct amount amount;
-
-	if (*value != '<' && *value != '>')
-		return (false);
-	rest = trim(value + 1, strlen(value + 1));
-	if (rest.len > 2 && rest.data[0] == '"' &&
-	    rest.data[rest.len - 1] == '"')
-		rest = bk_json_unquote(rest);
-	return (rest.len > 0 && amount_parse(rest, &amount) != AMOUNT_NONE);
-}
-
 bool
 condition_init(struct condition *c, const char *option, const char *text,
     bool ignore_case)
@@ -123,16 +104,7 @@ condition_init(struct condition *c, const char *option, const char *text,
 
 	if (key.len == 0)
 		bk_opt_invalid(option, text, "has no key before its operator");
-	if (sign->correction != NULL)
-		bk_usage(
-		    "option --%s: '%s': the operator is %s, not %s; write '%.*s%s%s'",
-		    option, text, sign->correction, sign->text, (int)at, text,
-		    sign->correction, value);
-	if (text[at] == '=' && is_reversed_comparison(value))
-		bk_usage(
-		    "option --%s: '%s': the operator is %c=, not =%c; write '%.*s%c=%s', or put a text in double quotes",
-		    option, text, *value, *value, (int)at, text, *value,
-		    value + 1);
+	spelling_check(option, text, at);
 	*c = (struct condition){option, text,
 	    strndup((const char *)key.data, key.len), sign->kind, sign->accepts,
 	    .ignore_case = ignore_case};

@@ -1,4 +1,4 @@
-/* condition.h - one condition of --where, such as status>=500. */
+/* condition.h - one condition of --where or --unless, such as status>=500. */
 #ifndef READ_CONDITION_H
 #define READ_CONDITION_H
 
@@ -14,7 +14,7 @@ struct condition {
 	enum comparison kind;
 	/* A mask of the outcomes of the comparison for which the condition holds. */
 	unsigned accepts;
-	bool ignore_case;
+	bool ignore_case, is_quoted;
 	struct bk_bytes value; /* It is allocated, and followed by a NUL. */
 	struct amount limit;
 	/* The pattern, or a text that is compared by Unicode's rules for case. */

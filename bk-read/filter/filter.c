@@ -105,6 +105,7 @@ filter_begin_group(struct filter *f)
 enum offer
 filter_offer(struct filter *f, const struct bk_read_entry *e)
 {
+	struct key_survey *keys = f->source->run->format_keys;
 	enum offer offer;
 
 	if (f->o->by_time && !window_admits(f->window, e))
@@ -120,6 +121,8 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 	}
 	if (f->o->by_time && e->time_ms == BK_TIME_UNKNOWN)
 		warn_untimed(f);
+	if (keys != NULL && !key_survey_is_complete(keys))
+		(void)key_survey_add(keys, e->payload);
 	if (f->o->context > 0)
 		return (note_match(f, e->entry_id));
 	offer = merge_offer(&f->merge, e);

@@ -27,6 +27,16 @@ run_stop(struct run *run)
 		bk_event_signal(&source->wake);
 }
 
+bool
+run_count_distorts_tally(const struct run *run)
+{
+	const struct options *o = run->o;
+
+	/* With a cursor, the next run counts the remaining entries. */
+	return (o->tally && o->printer.format != NULL && o->count > 0 &&
+	    o->cursor == NULL);
+}
+
 void
 source_init(struct source *source, struct run *run, const char *name)
 {

@@ -12,6 +12,7 @@
 #define READ_RUN_H
 
 #include "bk-read/conf/options.h"
+#include "bk-read/fields/key_survey.h"
 #include "bk-read/run/cursor.h"
 #include "client/index/index_search.h"
 #include "connect/runtime.h"
@@ -37,6 +38,8 @@ struct run {
 	struct bk_runtime *s;
 	struct bk_progress *progress;
 	struct bk_sieve *sieve; /* Applies --find and --grep, or is NULL. */
+	/* Looks for the keys of -o in the selected entries, or is NULL. */
+	struct key_survey *format_keys;
 	/* The scouts of all sources, and their entries; see scouts.c. */
 	size_t nscouts;
 	int64_t scouted;
@@ -67,6 +70,8 @@ struct run {
 void run_record_status(struct run *run, int status);
 /* Stops reading, and skips any remaining operands. */
 void run_stop(struct run *run);
+/* Returns whether a stop at --count would make the rows of a tally look like the top ones. */
+bool run_count_distorts_tally(const struct run *run);
 
 /* Adds a source to those that run_stop() wakes. The name is not copied. */
 void source_init(struct source *source, struct run *run, const char *name);

@@ -1,75 +1,55 @@
-/* sample.c - reads both ends of a few ledgers, and collects the keys of their entries. */
+/* sample.c - reads both ends of a few ledgers, and surveys their keys and values. */
 #include "bk-read/select/sample.h"
 
-#include "base/log/log.h"
-#include "format/format.h"
+#include "bk-read/fields/key_survey.h"
+#include "bk-read/fields/value_survey.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #define LEDGERS 4   /* The most ledgers of one log. */
 #define ENTRIES 100 /* The most entries at each end of a ledger. */
 #define WINDOW_BYTES ((size_t)64 * 1024)
-#define NAMES_BYTES 400 /* The list of keys ends at about this length. */
-#define NAME_BYTES 64   /* A longer key is not listed. */
 
 struct sample {
 	const struct options *o;
-	const char *const *keys;
-	size_t nkeys, missing;
-	struct fields *fields;
+	struct key_survey *keys;
+	struct value_survey *values;
 	int64_t since, nentries;
-	/* The keys that were seen, each as " KEY,". */
-	struct bk_buf names;
-	bool is_seen[];
 };
 
 static void
-note_name(void *arg, struct bk_bytes key)
+sample_free(struct sample *s)
 {
-	struct bk_buf *names = &((struct sample *)arg)->names;
-	size_t before = names->end;
-
-	if (before > NAMES_BYTES || key.len > NAME_BYTES)
-		return;
-	if (bk_buf_put_u8(names, ' ') == -1 ||
-	    bk_put_escaped(names, key) == -1 ||
-	    bk_buf_put_u8(names, ',') == -1 ||
-	    memmem(names->data, before, names->data + before,
-		names->end - before) != NULL)
-		names->end = before;
-}
-
-static void
-mark_seen(struct sample *s, size_t key)
-{
-	if (!s->is_seen[key])
-		s->missing--;
-	s->is_seen[key] = true;
+	key_survey_free(s->keys);
+	value_survey_free(s->values);
+	free(s);
 }
 
 struct sample *
-sample_new(const struct options *o)
+sample_new(const struct options *o, bool lists_values)
 {
 	size_t n;
 	const char *const *keys = where_keys(o->where, &n);
-	struct sample *s = calloc(1, sizeof(*s) + n * sizeof(bool));
+	struct sample *s = malloc(sizeof(*s));
 
 	if (s == NULL)
 		return (NULL);
-	*s = (struct sample){o, keys, n, n,
-	    .fields = fields_new(&o->field_options, keys, n)};
-	if (s->fields == NULL) {
-		free(s);
-		return (NULL);
-	}
-	fields_watch(s->fields, note_name, s);
-	/* A group is missing only because its expression did not match. */
-	for (size_t i = 0; i < n; i++)
-		if (fields_is_group(s->fields, i))
-			mark_seen(s, i);
-	return (s);
+	*s = (struct sample){o, key_survey_new(&o->field_options, keys, n),
+	    .values = value_survey_new(o->where, lists_values)};
+	if (s->keys != NULL && s->values != NULL)
+		return (s);
+	sample_free(s);
+	return (NULL);
+}
+
+static bool
+needs_more(const struct sample *s)
+{
+	return (!key_survey_is_complete(s->keys) ||
+	    !value_survey_is_complete(s->values));
 }
 
 static bool
@@ -77,16 +57,13 @@ note_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct sample *s = arg;
 	const struct bk_bytes *values;
-	const char *failure;
 
 	if (!bk_period_admits(s->since, s->o->until, e->time_ms) ||
-	    (values = fields_read(s->fields, e->payload, &failure)) == NULL)
+	    (values = key_survey_add(s->keys, e->payload)) == NULL)
 		return (true);
 	s->nentries++;
-	for (size_t i = 0; i < s->nkeys; i++)
-		if (values[i].data != NULL)
-			mark_seen(s, i);
-	return (s->missing > 0);
+	value_survey_add(s->values, values);
+	return (needs_more(s));
 }
 
 static void
@@ -96,7 +73,7 @@ read_entries(struct sample *s, struct bk_walk *w, int64_t first, int64_t end)
 	    .keyring = w->keyring,
 	    .window_bytes = WINDOW_BYTES};
 
-	if (s->missing > 0 && first < end)
+	if (needs_more(s) && first < end)
 		(void)bk_reader_scan(w->reader, first, end - 1, &options,
 		    note_entry, s);
 }
@@ -159,10 +136,10 @@ sample_add(struct sample *s, const struct selection *source)
 	s->since = source->window.since;
 	if (!options_parse_source(source->source.name, &w.ledger_id))
 		w.name = source->source.name;
-	if (s->missing > 0 && bk_walk_open(&w) == BK_OK &&
+	if (needs_more(s) && bk_walk_open(&w) == BK_OK &&
 	    bk_ranges_list(&p) == BK_OK && bk_ranges_narrow(&p, false) == BK_OK)
 		for (size_t n = p.end - p.first, taken = MIN(n, LEDGERS), i = 0;
-		     i < taken && s->missing > 0; i++)
+		     i < taken && needs_more(s); i++)
 			read_ends(s, &p,
 			    p.end - 1 - i * (n - 1) / MAX(taken - 1, 1));
 	bk_ranges_fini(&p);
@@ -172,20 +149,13 @@ sample_add(struct sample *s, const struct selection *source)
 void
 sample_finish(struct sample *s)
 {
-	bool has_names = s->names.end > 0;
+	char subject[128];
 
-	for (size_t i = 0; s->nentries > 0 && i < s->nkeys; i++)
-		if (!s->is_seen[i])
-			bk_log(BK_LOG_WARNING,
-			    "no entries match, and a sample of %" PRId64
-			    " of the period's entries lacks the key '%s'; %s%.*s",
-			    s->nentries, s->keys[i],
-			    has_names ?
-				"its keys include" :
-				"it has no fields, but a named group of --grep can define one",
-			    (int)s->names.end - has_names,
-			    has_names ? (char *)s->names.data : "");
-	fields_free(s->fields);
-	bk_buf_fini(&s->names);
-	free(s);
+	(void)snprintf(subject, sizeof(subject),
+	    "no entries match, and a sample of %" PRId64
+	    " of the period's entries",
+	    s->nentries);
+	key_survey_warn(s->keys, subject);
+	value_survey_report(s->values);
+	sample_free(s);
 }

@@ -1,4 +1,4 @@
-/* sample.h - looks for the keys of --where in a few entries of the period. */
+/* sample.h - compares the conditions of --where with a few entries of the period. */
 #ifndef READ_SAMPLE_H
 #define READ_SAMPLE_H
 
@@ -6,11 +6,11 @@
 
 struct sample;
 
-/* Returns NULL when out of memory. */
-struct sample *sample_new(const struct options *o);
-/* Reads some entries of a source, unless all keys have been seen. Errors are ignored. */
+/* Returns NULL when out of memory. For `lists_values`, see value_survey_new(). */
+struct sample *sample_new(const struct options *o, bool lists_values);
+/* Reads some entries of a source, unless they cannot change the warnings. Errors are ignored. */
 void sample_add(struct sample *s, const struct selection *source);
-/* Warns about each key that no entry had, and frees the sample. */
+/* Warns of missing keys and of conditions that look mistaken, and frees the sample. */
 void sample_finish(struct sample *s);
 
 #endif

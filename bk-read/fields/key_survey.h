@@ -1,0 +1,21 @@
+/* key_survey.h - finds the keys that none of some entries has, and the keys that they have. */
+#ifndef READ_KEY_SURVEY_H
+#define READ_KEY_SURVEY_H
+
+#include "bk-read/fields/fields.h"
+
+struct key_survey;
+
+/* Returns NULL when out of memory. The arguments are not copied. */
+struct key_survey *key_survey_new(const struct field_options *o,
+    const char *const *keys, size_t n);
+void key_survey_free(struct key_survey *s); /* Accepts NULL. */
+/* Examines an entry. Returns the result of fields_read(). */
+const struct bk_bytes *key_survey_add(struct key_survey *s,
+    struct bk_bytes payload);
+/* Returns whether every key has been seen. */
+bool key_survey_is_complete(const struct key_survey *s);
+/* Warns of each key that was not seen. `entries` is the subject of "lacks the key". */
+void key_survey_warn(const struct key_survey *s, const char *entries);
+
+#endif
