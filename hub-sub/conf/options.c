@@ -13,6 +13,7 @@
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/conf/rate_option.h"
 #include "hub-sub/conf/steer_options.h"
+#include "hub-sub/conf/where.h"
 #include "wire/hedwig/hedwig_jobs.h"
 
 #include <errno.h>
@@ -300,27 +301,6 @@ parse_number(struct options *o)
 	o->seek_to = (uint64_t)n;
 }
 
-/* Return whether a --where argument looks mistyped: the name or value begins or
- * ends with a blank or a quote, or the value looks like further NAME=VALUE
- * pairs. Such a header is legal, so the caller only warns. */
-static bool
-looks_mistyped(const char *pair)
-{
-	const char *equals = strchr(pair, '='), *comma = strchr(equals, ',');
-	const char edges[] = {pair[0], equals[-1], pair[strlen(pair) - 1],
-	    equals[1], '\0'};
-
-	return (strpbrk(edges, " \t\r\"'") != NULL ||
-	    (comma != NULL && strchr(comma, '=') != NULL));
-}
-
-/* Return whether a --where argument is a comparison as in bk-read, such as status>=500. */
-static bool
-is_comparison(const char *pair)
-{
-	return (strchr("<>!", strchr(pair, '=')[-1]) != NULL);
-}
-
 /* Build the subscription's header filter from the --where options. A single
  * --where with an empty value removes the filter from the subscription. */
 static void
@@ -342,17 +322,7 @@ parse_where(struct options *o)
 			bk_usage("option --where: '%s' is not in the form "
 				 "NAME=VALUE",
 			    given.where.values[i]);
-		if (is_comparison(given.where.values[i]))
-			bk_usage(
-			    "option --where: '%s': hub-sub can only test whether a header equals a value, so NAME may not end in <, > or !",
-			    given.where.values[i]);
-		if (looks_mistyped(given.where.values[i]))
-			bk_log(BK_LOG_WARNING,
-			    "option --where: '%s' may be mistyped: it is "
-			    "matched literally, with its blanks, quotes "
-			    "and commas, so messages without exactly "
-			    "this header are skipped",
-			    given.where.values[i]);
+		where_check(given.where.values[i]);
 	}
 	p->filter = bk_text_bytes(BK_HUB_FILTER);
 	p->options = bk_buf_content(&o->where);

@@ -340,6 +340,18 @@ refuses_each_line() {
 	accepts
 }
 
+@test "a --where with the operator of another tool is reported" {
+	put /etc/bk/sub-a.env 'OPTIONS=--where kind==mail'
+	put /etc/bk/sub-b.env 'OPTIONS=--where=n=<5'
+	put /etc/cron.d/alert "@daily root bk-read --where 'user~=ann' app"
+	refuses /etc/bk/sub-{a,b}.env:1 /etc/cron.d/alert:1
+
+	put /etc/bk/sub-a.env 'OPTIONS=--where key=YQ=='
+	put /etc/bk/sub-b.env 'OPTIONS=--where=id=<a@b>'
+	put /etc/cron.d/alert "@daily root bk-read --where 'n>=5' --where 'm=a~=b' app"
+	accepts
+}
+
 @test "a worker whose command forwards the exact bytes needs an option for framing" {
 	put /etc/bk/sub-a.env 'COMMAND=curl --data-binary @- localhost'
 	put /etc/bk/sub-c.env 'COMMAND=curl --data-binary @/etc/x.json localhost'
