@@ -112,20 +112,19 @@ explain_where(struct sources *all)
 }
 
 void
-explain_format(struct sources *all)
+explain_selection(struct sources *all)
 {
 	const struct run *run = &all->run;
 
-	if (run->format_keys != NULL &&
-	    !key_survey_is_complete(run->format_keys)) {
-		(void)output_flush(all->printer.out);
-		key_survey_warn(run->format_keys, "option -o: the selection of entries");
-	}
-	if (run_count_distorts_tally(run) && run->left == 0) {
-		(void)output_flush(all->printer.out);
+	(void)output_flush(all->printer.out);
+	if (run->o->unless != NULL)
+		unless_report(run->o->unless);
+	if (run->format_keys != NULL)
+		key_survey_warn(run->format_keys,
+		    "option -o: the selection of entries");
+	if (run_count_distorts_tally(run) && run->left == 0)
 		bk_log(BK_LOG_WARNING,
 		    "-c limits entries, not rows, so %s has counted only the first %" PRId64
 		    "; for the top rows, use '| head -n %" PRId64 "' instead",
 		    options_tally_name(run->o), run->o->count, run->o->count);
-	}
 }

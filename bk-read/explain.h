@@ -8,7 +8,8 @@
 void explain_empty_output(struct sources *all);
 /* Warns about values that are not numbers and, if nothing matched, about the conditions. */
 void explain_where(struct sources *all);
-/* Warns of a key of -o that no selected entry had, and of a tally that -c has cut off. */
-void explain_format(struct sources *all);
+/* Warns of entries that --unless could not judge, of a key of -o that no selected entry
+ * had, and of a tally that -c has cut off. */
+void explain_selection(struct sources *all);
 
 #endif

@@ -156,7 +156,8 @@ read_sources(struct sources *all)
 		bk_opt_suggest_quotes();
 	if (o->where != NULL)
 		explain_where(all);
-	explain_format(all);
+	if (o->unless != NULL || o->printer.format != NULL)
+		explain_selection(all);
 	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
 	    !o->follow)
 		explain_empty_output(all);

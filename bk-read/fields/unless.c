@@ -6,13 +6,26 @@
  */
 #include "bk-read/fields/unless.h"
 
+#include "base/log/log.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
 #include <stdlib.h>
+
+#define UNJUDGED \
+	"the value is not a number or duration like the limit, or the JSON is malformed"
 
 struct unless {
 	struct bk_opt_list texts;
 	const struct field_options *o;
 	/* The test of --where, or NULL. A copy of the state owns it. */
 	struct where *where, *own_where;
+	/* All copies point to the original's flag, and set it at an entry that a condition
+	 * cannot judge. Until then, unless_count() need not test any entry again. */
+	atomic_bool *has_doubts, own_has_doubts;
+	/* The number of such entries that were selected, and the first such condition. */
+	int64_t nunjudged;
+	const char *unjudged;
 	struct where *conditions[]; /* Each has one of the texts. */
 };
 
@@ -37,7 +50,8 @@ unless_new(struct bk_opt_list conditions, const struct field_options *o,
 
 	if (u == NULL)
 		return (NULL);
-	*u = (struct unless){conditions, o, .where = where};
+	*u = (struct unless){conditions, o, .where = where,
+	    .has_doubts = &u->own_has_doubts};
 	for (size_t i = 0; i < conditions.n; i++) {
 		struct bk_opt_list one = {.values = conditions.values + i,
 		    .n = 1};
@@ -56,7 +70,10 @@ copy(const void *state)
 	const struct unless *model = state;
 	struct unless *u = unless_new(model->texts, model->o, NULL);
 
-	if (u != NULL && model->where != NULL &&
+	if (u == NULL)
+		return (NULL);
+	u->has_doubts = model->has_doubts;
+	if (model->where != NULL &&
 	    (u->where = u->own_where = where_ops.copy(model->where)) == NULL) {
 		unless_free(u);
 		return (NULL);
@@ -85,6 +102,8 @@ test_conditions(struct unless *u, struct bk_bytes payload)
 			return (BK_NO_MATCH);
 		if (one == BK_MATCH_FAILED)
 			result = one;
+		if (one == BK_MATCH_NOTED && !*u->has_doubts)
+			*u->has_doubts = true;
 	}
 	return (result);
 }
@@ -124,4 +143,32 @@ unless_explain(struct unless *u, struct bk_bytes payload)
 	for (size_t i = 0; i < u->texts.n && why == NULL; i++)
 		why = where_explain(u->conditions[i], payload);
 	return (why);
+}
+
+void
+unless_count(struct unless *u, struct bk_bytes payload, bool warns)
+{
+	for (size_t i = 0; *u->has_doubts && i < u->texts.n; i++) {
+		if (where_ops.test(u->conditions[i], payload) != BK_MATCH_NOTED)
+			continue;
+		if (u->nunjudged++ > 0)
+			return;
+		u->unjudged = u->texts.values[i];
+		if (warns)
+			bk_log(BK_LOG_WARNING,
+			    "--unless '%s': keeping the entries that it cannot judge, because " UNJUDGED,
+			    u->unjudged);
+		return;
+	}
+}
+
+void
+unless_report(const struct unless *u)
+{
+	if (u->nunjudged > 0)
+		bk_log(BK_LOG_WARNING,
+		    "--unless: kept %" PRId64
+		    " %s that a condition such as '%s' could not judge, because " UNJUDGED,
+		    u->nunjudged, u->nunjudged == 1 ? "entry" : "entries",
+		    u->unjudged);
 }

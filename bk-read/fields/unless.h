@@ -20,4 +20,10 @@ bool unless_excludes(struct unless *u, struct bk_bytes payload);
 /* Returns the reason if a condition cannot test this payload, or else NULL. */
 const char *unless_explain(struct unless *u, struct bk_bytes payload);
 
+/* Counts a selected entry if a condition cannot judge it. With `warns`, reports the first
+ * such entry at once. */
+void unless_count(struct unless *u, struct bk_bytes payload, bool warns);
+/* Warns how many entries were counted. */
+void unless_report(const struct unless *u);
+
 #endif

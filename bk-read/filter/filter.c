@@ -87,6 +87,18 @@ note_match(struct filter *f, int64_t entry)
 	return (OFFER_DROPPED);
 }
 
+/* Examines a selected entry for the warnings at the end of the run. */
+static void
+survey_selected(const struct filter *f, struct bk_bytes payload)
+{
+	struct key_survey *keys = f->source->run->format_keys;
+
+	if (keys != NULL && !key_survey_is_complete(keys))
+		(void)key_survey_add(keys, payload);
+	if (f->o->unless != NULL)
+		unless_count(f->o->unless, payload, f->o->follow);
+}
+
 enum offer
 filter_offer_context(struct filter *f, const struct bk_read_entry *e)
 {
@@ -105,7 +117,6 @@ filter_begin_group(struct filter *f)
 enum offer
 filter_offer(struct filter *f, const struct bk_read_entry *e)
 {
-	struct key_survey *keys = f->source->run->format_keys;
 	enum offer offer;
 
 	if (f->o->by_time && !window_admits(f->window, e))
@@ -121,12 +132,12 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 	}
 	if (f->o->by_time && e->time_ms == BK_TIME_UNKNOWN)
 		warn_untimed(f);
-	if (keys != NULL && !key_survey_is_complete(keys))
-		(void)key_survey_add(keys, e->payload);
-	if (f->o->context > 0)
-		return (note_match(f, e->entry_id));
-	offer = merge_offer(&f->merge, e);
-	if (f->o->cursor != NULL && offer != OFFER_REFUSED)
+	offer = f->o->context > 0 ? note_match(f, e->entry_id) :
+				    merge_offer(&f->merge, e);
+	if (offer == OFFER_REFUSED)
+		return (offer);
+	survey_selected(f, e->payload);
+	if (f->o->cursor != NULL)
 		f->at = position_after(f, e);
 	return (offer);
 }

@@ -1,4 +1,4 @@
-"""where.py SEED: compares bk-read's --where and %{KEY} with entry_fields.py.
+"""where.py SEED: compares bk-read's --where, --unless and %{KEY} with entry_fields.py.
 
 Each log is searched without and with an index. The logs are short, and each has its own
 index, so the index rules out most of them.
@@ -134,16 +134,22 @@ def check_format(logs: list[str], entries: dict[str, Entry]) -> None:
 def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
     """Return the numbers of matches and of unread entries."""
     model = pick(list(entries.values()))
-    conditions = [random_condition(model) for _ in range(pick([1, 1, 1, 2]))]
+    conditions = [random_condition(model) for _ in range(pick([0, 1, 1, 1, 1, 2]))]
     ignores_case = rng.random() < 0.3
     options = [f"--where={spell(*c)}" for c in conditions] + ["-i"] * ignores_case
     if logs is PLAIN and rng.random() < 0.2:
         options.append("--find=10")
         entries = {name: e for name, e in entries.items()
                    if re.search(rf"(\b|{ESCAPE})10\b", e.text, re.A)}
+    exclusions = [random_condition(pick([model, pick(list(entries.values()) or [model])]))
+                  for _ in range(pick([0, 0, 0, 1, 2] if conditions else [1, 2]))]
+    options += [f"--unless={spell(*c)}" for c in exclusions]
+    excluded = {name: [judge(e, c, ignores_case) for c in exclusions]
+                for name, e in entries.items()}
     results = {name: [judge(e, c, ignores_case) for c in conditions]
-               for name, e in entries.items()}
-    want = [name for name, result in results.items() if set(result) == {True}]
+               for name, e in entries.items() if True not in excluded[name]}
+    want = [name for name, result in results.items() if set(result) <= {True}]
+    kept = sum(not set(excluded[name]) <= {False} for name in want)
     noted = [result for result in results.values() if False not in result]
     skipped = [sum(r[i] is None for r in noted) for i in range(len(conditions))]
     unread = sum("unread" in r for r in noted)
@@ -155,6 +161,8 @@ def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
         sys.exit(f"FAILED: {options}: {skipped} values are not numbers: {warnings}")
     if re.findall(r"could not judge (\d+) ", warnings) != [str(unread)] * (unread > 0):
         sys.exit(f"FAILED: {options}: {unread} entries are unread: {warnings}")
+    if re.findall(r"kept (\d+) ", warnings) != [str(kept)] * (kept > 0):
+        sys.exit(f"FAILED: {options}: --unless cannot judge {kept} entries: {warnings}")
     return len(want), unread
 
 

@@ -188,7 +188,7 @@ on_terminal() { script -qec "bk-read ${*@Q} $log" /dev/null </dev/null | tr -d '
 		selects '1 2 3 5' -i --unless path=/healthz
 		selects '0 2 3 5' --unless path!=/healthz
 		selects '0 1 2 3 4 5' --unless path=absent
-		selects '0 2 3 4 5' --unless 'n>1'
+		selects '0 2 3 4 5' -q --unless 'n>1'
 		selects '2 3 4 5' --unless n=1 --unless 'path~^/a'
 		selects 1 --where path=/a --unless n=1
 		selects 2 --find healthz --unless path=/healthz
@@ -206,6 +206,19 @@ on_terminal() { script -qec "bk-read ${*@Q} $log" /dev/null </dev/null | tr -d '
 	selects '0 1' --unless path=/absent -c 2
 	selects '149999 199999' --unless path=/healthz -n 2
 	selects '4 6' --where n=5 --context 2 --unless 'n<5' --unless n=6
+}
+
+@test "a warning counts the selected entries that --unless could not judge" {
+	store t=1 t=9 't=1s a=1' '{"a":oops,"t":1}' plain
+	run -0 --separate-stderr bk-read --unless 't<5' --unless 't>99' -o '%e ' "$log"
+	[[ $output = '1 2 3 4 ' && $stderr = *"kept 2 entries that a condition such as 't<5' could"* ]]
+	selects '1 4' --unless 't<5' --omit 'a.[1:]'
+	selects '1 2 3 4' --unless t=1 -q
+	seq -f 't=%gms' 100000 | bk-add -q app
+	run -0 bk-read --unless 't<5' --tally app
+	[[ $output = *'kept 100000 entries '* ]]
+	start follower bk-read -F --unless 't<5' "$log"
+	wait_until 30 grep -q 'keeping the entries that it cannot judge' follower.log
 }
 
 @test "an entry that an expression of --unless cannot search is reported" {
