@@ -60,3 +60,13 @@ skipped_values_fini(struct skipped_values *s)
 {
 	bk_buf_fini(&s->example);
 }
+
+void
+skipped_values_warn_unread(const char *option, int64_t count, const char *key)
+{
+	if (count > 0)
+		bk_log(BK_LOG_WARNING,
+		    "--%s: could not judge %" PRId64
+		    " %s whose JSON is malformed, cut off or nested too deeply at or before the key '%s'; a named group of --grep can extract the value",
+		    option, count, count == 1 ? "entry" : "entries", key);
+}

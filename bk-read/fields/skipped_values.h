@@ -20,4 +20,8 @@ void skipped_values_warn(const struct skipped_values *s, const char *option,
     const char *argument, enum amount_kind wanted, bool is_final);
 void skipped_values_fini(struct skipped_values *s);
 
+/* Warns that `count` entries have a key beyond a flaw in their JSON, unless it is 0. */
+void skipped_values_warn_unread(const char *option, int64_t count,
+    const char *key);
+
 #endif

@@ -7,7 +7,6 @@
 #include "bk-read/fields/required_words.h"
 #include "bk-read/fields/skipped_values.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 struct where {
@@ -245,10 +244,5 @@ where_report(const struct where *w)
 {
 	for (size_t i = 0; i < w->texts.n; i++)
 		warn_of_non_numbers(w, i, true);
-	if (w->nunread > 0)
-		bk_log(BK_LOG_WARNING,
-		    "--where: could not judge %" PRId64
-		    " %s whose JSON is malformed, cut off or nested too deeply at or before the key '%s'; a named group of --grep can extract the value",
-		    w->nunread, w->nunread == 1 ? "entry" : "entries",
-		    w->unread_key);
+	skipped_values_warn_unread("where", w->nunread, w->unread_key);
 }

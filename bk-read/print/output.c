@@ -253,9 +253,13 @@ output_render(struct output *out, const struct bk_read_entry *e,
 }
 
 struct bk_bytes
-output_stats_value(const struct output *out)
+output_stats_value(const struct output *out, bool *is_unread)
 {
-	return (out->values[out->nkeys - 1]);
+	size_t key = out->nkeys - 1;
+
+	*is_unread = out->values[key].data == NULL &&
+	    fields_unread_line(out->fields, key).data != NULL;
+	return (out->values[key]);
 }
 
 bool

@@ -22,8 +22,9 @@ bool output_put(struct output *out, const struct bk_read_entry *e,
  * if --journal hides the entry, or -1 when out of memory. */
 int output_render(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b);
-/* With --stats, returns its key's value in the entry that output_render() has just seen. */
-struct bk_bytes output_stats_value(const struct output *out);
+/* With --stats, returns its key's value in the entry that output_render() has just seen.
+ * Sets *is_unread if the value is absent because the key lies beyond a flaw in JSON. */
+struct bk_bytes output_stats_value(const struct output *out, bool *is_unread);
 /* Queues bytes, and blocks while the buffer is full. Returns false after an error. */
 bool output_write(struct output *out, struct bk_env *env,
     struct bk_bytes bytes);

@@ -17,10 +17,12 @@ is_absent(struct bk_bytes value)
 }
 
 bool
-stats_parse(struct stats *s, struct bk_bytes value, struct amount *a)
+stats_parse(struct stats *s, struct bk_bytes value, bool is_unread,
+    struct amount *a)
 {
 	s->nentries++;
-	s->has_key |= value.data != NULL;
+	s->nunread += is_unread;
+	s->has_key |= value.data != NULL || is_unread;
 	if (is_absent(value))
 		return (false);
 	if (amount_parse(value, a) != AMOUNT_NONE &&
@@ -86,6 +88,7 @@ stats_finish(struct stats *s, const char *key)
 		if (*slot_of(s, i, s->kind) != NULL)
 			summary_finish(*slot_of(s, i, s->kind));
 	warn_of_skipped(s, key);
+	skipped_values_warn_unread("stats", s->nunread, key);
 	if (s->nentries > 0 && !s->has_key)
 		bk_log(BK_LOG_WARNING,
 		    "--stats: none of the selected entries has the key '%s'",

@@ -16,14 +16,16 @@ struct stats {
 	size_t nrows;
 	size_t size; /* About how many bytes the rows take. */
 	int64_t nentries;
-	bool has_key; /* An entry had the key, even if without a value. */
+	int64_t nunread; /* The entries with the key beyond a flaw in JSON. */
+	bool has_key;    /* An entry had the key, even if without a value. */
 	struct skipped_values by_kind[AMOUNT_KINDS];
 	enum amount_kind kind; /* The choice of stats_finish(). */
 };
 
 /* Counts an entry's value, whose data is NULL without the key. Returns whether it is an
  * amount that the caller must pass to stats_add(). */
-bool stats_parse(struct stats *s, struct bk_bytes value, struct amount *a);
+bool stats_parse(struct stats *s, struct bk_bytes value, bool is_unread,
+    struct amount *a);
 /* Adds an amount to a row, which is new if it equals s->nrows. Returns false when out of
  * memory. */
 bool stats_add(struct stats *s, size_t row, const struct amount *a);

@@ -125,12 +125,14 @@ count_entry(struct tally *t)
 }
 
 static void
-summarize_value(struct tally *t, struct bk_bytes value)
+summarize_value(struct tally *t, const struct output *out)
 {
+	bool is_unread;
+	struct bk_bytes value = output_stats_value(out, &is_unread);
 	struct string_item *item;
 	struct amount amount;
 
-	if (!stats_parse(&t->stats, value, &amount))
+	if (!stats_parse(&t->stats, value, is_unread, &amount))
 		return;
 	if ((item = find_item(t)) != NULL && item->count == 0)
 		item->count = (int64_t)t->stats.nrows + 1;
@@ -162,7 +164,7 @@ tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
 	if (has_intervals && (e->time_ms < t->start || e->time_ms >= t->end))
 		enter_interval(t, e->time_ms);
 	if (t->run->o->stats != NULL)
-		summarize_value(t, output_stats_value(out));
+		summarize_value(t, out);
 	else
 		count_entry(t);
 	return (true);

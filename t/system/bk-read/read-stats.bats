@@ -132,6 +132,12 @@ selects() {
 	[[ $stderr = *"none of the selected entries has the key 't'"* ]]
 }
 
+@test "a warning counts the entries that have the key beyond a flaw in JSON" {
+	at 10 '{"t":1,"cut":"of' '{"a":oops,"t":5}' '{"a":oops}' '{"t":3}'
+	prints '2 4 1 2 1 3 3 3' web
+	[[ $stderr = *'--stats: could not judge 1 entry '* && ${#stderr_lines[@]} = 1 ]]
+}
+
 @test "a terminal gets titles, and bars for p99" {
 	at 10 'p=/a t=0.1234567' 'p=/b t=2'
 	at 12 'p=/a t=1' 'p=/c t=-1234567.8'
