@@ -13,10 +13,12 @@ KEYS = [*JSON_KEYS, "client", "method", "query", "bytes", "referer", "agent", "f
         "body", "body.id", "body.a.b", "PRIORITY"]
 NUMBERS = ["0", "-0", "7", "200", "404", "500", "503", "-1.5", "0.25", "5e2", "1E-3",
            "500.0", "9007199254740992", "9007199254740993"]
+DURATIONS = ["250ms", "0.25s", "250000001ns", "80\u00b5s", "80\u03bcs", "80us", "1m30s", "90s",
+             "1.5m", ".025h", "1h0m0.5s", "-1s500ms", "+7s", "0s", "500s"]
 TEXTS = ["", "error", "Error", "ERRORS", "250ms", "007", "+5", ".5", "0x10", "1e", "-",
          "a b", "x status=200", 'say "no way"', "c:\\new", "tab\there", "Été", "été",
          "\bback", "/a/b", "😀ok", "10.0.0.1", "10.0.0.17", "}", '{"id":1', "a_b",
-         "\abell\vtab", "can't", "f(7)", "1,2"]
+         "\abell\vtab", "can't", "f(7)", "1,2", "1m30", "5e2s", "7d"]
 COLOURS = ["\x1b[0m", "\x1b[1;31m", "\x1b[K", "#033[36m", "\\u001b[38:5:2m"]
 STAMP = "2026-03-09T14:05:07.123456789Z"
 
@@ -26,7 +28,7 @@ pick = rng.choice
 
 def random_text() -> str:
     return pick([pick(NUMBERS), pick(TEXTS), pick(TEXTS), f"r_{rng.getrandbits(48):x}",
-                 f"10.{rng.randrange(256)}.{rng.randrange(256)}.1"])
+                 pick(DURATIONS), f"10.{rng.randrange(256)}.{rng.randrange(256)}.1"])
 
 
 def json_string(text: str) -> str:

@@ -13,12 +13,15 @@ from decimal import Decimal
 
 from entry_fields import COLOUR, Entry
 from lenient_json import Array, encode
-from random_entries import (KEYS, NUMBERS, container_entry, journal_entry, pick, plain_entry,
-                            rng)
+from random_entries import (DURATIONS, KEYS, NUMBERS, container_entry, journal_entry, pick,
+                            plain_entry, rng)
 
 LOGS = 24
 SEARCHES = 80
 NUMBER = re.compile(r"[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?")
+NANOSECONDS = {"ns": 1, "us": 10**3, "\u00b5s": 10**3, "\u03bcs": 10**3, "ms": 10**6,
+               "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
+TERM = rf"(\d+\.?\d*|\.\d+)({'|'.join(NANOSECONDS)})"
 ORDERS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 PATTERNS = ["^5", "rror", "^$", r"\d\.\d", "[a-f]{2}", r"\bway\b", "^/a"]
 ESCAPE = rf"\\[nrt]|\\u[0-9a-fA-F]{{4}}|{COLOUR}"
@@ -35,11 +38,22 @@ def fold(text: str, ignores_case: bool) -> str:
     return text.lower() if ignores_case else text
 
 
+def to_amount(text: str) -> tuple[str, Decimal] | None:
+    """Return the kind and the size of a number or a duration."""
+    if NUMBER.fullmatch(text):
+        return "number", Decimal(text)
+    if not re.fullmatch(f"[-+]?({TERM})+", text):
+        return None
+    size = sum((Decimal(n) * NANOSECONDS[unit] for n, unit in re.findall(TERM, text)), Decimal())
+    return "duration", -size if text.startswith("-") else size
+
+
 def holds(value: str, sign: str, wanted: str, ignores_case: bool) -> bool | None:
-    """Return None for a value that should be a number and is not."""
+    """Return None for a value that is not an amount of the same kind as the limit."""
     if sign in ORDERS:
-        return (bool(ORDERS[sign](Decimal(value), Decimal(wanted)))
-                if NUMBER.fullmatch(value) else None)
+        amount, limit = to_amount(value), to_amount(wanted)
+        assert limit is not None
+        return bool(ORDERS[sign](amount, limit)) if amount and amount[0] == limit[0] else None
     texts = [value, *value.members] if isinstance(value, Array) else [value]
     if "~" in sign:
         found = any(re.search(wanted, text, re.A | (re.I if ignores_case else 0))
@@ -91,7 +105,7 @@ def random_condition(entry: Entry) -> Condition:
     if "~" in sign:
         return key, sign, pick(PATTERNS)
     if sign in ORDERS:
-        return key, sign, pick(NUMBERS)
+        return key, sign, pick(pick([NUMBERS, DURATIONS]))
     if isinstance(value, Array):
         value = pick([value, *value.members])
     return key, sign, "error" if value is None else value
