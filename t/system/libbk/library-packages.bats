@@ -153,6 +153,16 @@ has_hundred() {
 	grep 'the setting timeout' return.log
 }
 
+@test "the exit status of Python shows abandoned entries, however late the import is" {
+	local way
+	single_copy_cluster
+	for way in hook:all after-hooks:normal garbage:normal; do
+		run python3 -X "lazy_imports=${way#*:}" "$bindings/late_import.py" "${way%:*}" "${pid[b1]}"
+		kill -CONT "${pid[b1]}"
+		[[ $status = 120 && $output = *'abandoned 1 submitted entry'* ]] || fail "$way: $status: $output"
+	done
+}
+
 @test "the exit status of Python shows abandoned entries, unless an error has" {
 	local way ways=(return:120 garbage:120 exit:120 fork:1 forkserver:1 spawn:120 close:0
 	    flush:0 block:0)

@@ -1,16 +1,19 @@
 """The handles that write entries and messages."""
 
+import sys
 from ctypes import byref, c_uint64
 from datetime import datetime
 
-from ._calls import deadline_after
+from ._calls import FOREVER, deadline_after
 from ._errors import AgainError, Error, InvalidError, UnknownOutcomeError
 from ._handle import Handle
 from ._items import Position
 from ._library import CPosition, encode_data, encode_number, libbk, quick_submit
 from ._messages import Headers, encode_message
+from ._native import process
 from ._records import exclude_calling_handler, report
 from ._settings import Duration
+from ._status import fail_exit
 
 QUICK_SIZE_MAX = 1 << 20  # Larger entries are copied without the GIL.
 
@@ -31,6 +34,10 @@ class Appender(Handle):
         self._failed_appends: list[int] = []  # Their callers know these outcomes.
         self._failed_wait = 0  # wait() has raised an error for this ticket.
         self._is_reported = False
+        # A finalizer can open an appender after the last exit hook, so nothing closes it.
+        self._is_late = process.has_exited or sys.is_finalizing()
+        if self._is_late:
+            self._quick_pointer = None
 
     def append(self, data: bytes | bytearray | memoryview, *,
                headers: Headers | None = None, delay: Duration | None = None,
@@ -62,7 +69,10 @@ class Appender(Handle):
             if ticket == 1:  # Checking each entry would cost more than queueing it.
                 exclude_calling_handler()
             return ticket
-        return self._submit_message(encode_message(body, headers, delay, at), timeout)
+        ticket = self._submit_message(encode_message(body, headers, delay, at), timeout)
+        if self._is_late and self._drain(FOREVER) and self._report_abandoned():
+            fail_exit()
+        return ticket
 
     def _submit_message(self, message: object, timeout: float | None) -> int:
         ticket = c_uint64()

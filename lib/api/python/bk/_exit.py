@@ -55,6 +55,7 @@ class Exit:
         forwarder.flush()
         if _handle.open_handles():  # A logging handler has opened them.
             _handle.close_all(grace.deadline())
+        _native.process.has_exited = True
         if _native.process.has_abandoned:
             fail_exit()
 
@@ -83,8 +84,11 @@ class LastHook:
             self.process.begin()
 
     def __del__(self) -> None:
+        # The module threading misses the exit if an exit hook is the first to import it.
+        is_dropped_by_interpreter = sys._getframe().f_back is None
         if self.process.pid == os.getpid() and (
-                self.was_called or getattr(threading, "_SHUTTING_DOWN", False)
+                self.was_called or is_dropped_by_interpreter
+                or getattr(threading, "_SHUTTING_DOWN", False)
                 or not threading.main_thread().is_alive()):
             try:
                 self.process.begin()
@@ -104,7 +108,7 @@ def forget_parent() -> None:
         return
     current.clear()
     _native.process.is_exiting = _native.process.is_terminating = False
-    _native.process.has_abandoned = False
+    _native.process.has_abandoned = _native.process.has_exited = False
     _handle.forget_all()
     _services.forget_all()
 

@@ -36,6 +36,7 @@ libc: Any = ctypes.PyDLL(None)  # Only for functions that never wait.
 
 class Process:
     is_exiting = False  # The package has begun to close all handles.
+    has_exited = False  # It has closed them, and no exit hook will follow.
     is_terminating = False  # SIGTERM ends the process as soon as they are closed.
     has_abandoned = False  # Entries were abandoned, and no exception has said so.
 

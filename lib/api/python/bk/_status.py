@@ -4,10 +4,13 @@ An exit hook cannot set the status. However, Python exits 120 if its last flush 
 sys.stderr fails. A program that embeds Python only gets an error from Py_FinalizeEx().
 """
 
+import ctypes
 import os
 import sys
 import traceback
 from typing import Any
+
+from ._native import libc
 
 # These modules run the exit hooks of a forked child, and then call os._exit().
 FORKERS = "multiprocessing.popen_fork", "multiprocessing.forkserver"
@@ -36,6 +39,10 @@ class FailingStream:
 
 def fail_exit() -> None:
     """Call this after all exit hooks, because it may end the process at once."""
+    if sys.is_finalizing():  # Python may have flushed its streams for the last time.
+        if sys.orig_argv:  # A program that embeds Python keeps its status.
+            libc["__cxa_atexit"](libc._exit, ctypes.c_void_p(120), None)
+        return
     callers = traceback.walk_stack(sys._getframe())
     if any(frame.f_globals.get("__name__") in FORKERS for frame, _ in callers):
         os._exit(1)

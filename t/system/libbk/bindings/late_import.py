@@ -1,0 +1,47 @@
+"""Imports the package only during the exit, and abandons entries there.
+
+library-packages.bats runs it. It must not import the module threading before the exit.
+"""
+
+import atexit
+import gc
+import os
+import signal
+import sys
+
+way, bookie = sys.argv[1], int(sys.argv[2])
+appenders = []
+
+
+def submit() -> None:
+    import bk
+
+    appenders.append(bk.connect(timeout="5s").write_log(way))
+    appenders[0].append(b"first")
+    os.kill(bookie, signal.SIGSTOP)
+    appenders[0].submit(b"second")
+
+
+class Finalized:
+    def __call__(self) -> None:
+        pass
+
+    def __del__(self) -> None:
+        submit()
+
+
+def prepare() -> None:
+    if way == "hook":
+        atexit.register(submit)
+    elif way == "after-hooks":
+        import bk
+
+        bk.connect().close()
+        atexit.register(Finalized())
+    else:
+        gc.collect()
+        cycle: list[object] = [Finalized()]
+        cycle.append(cycle)
+
+
+prepare()
