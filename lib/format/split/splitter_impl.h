@@ -18,12 +18,13 @@ struct bk_record {
 	int64_t waited; /* How long it has waited for input in all. */
 	bool is_flushed;
 	uint8_t partial_streams; /* The streams whose last line is partial. */
-	uint8_t last_stream;
 	bool last_is_indented;
 	size_t resumes_at; /* Where an interrupted stack trace continues. */
 };
 
 #define BK_ROUTINE_WORDS 6
+/* The other stream of a container may interrupt a stack trace for this many lines. */
+#define BK_INTERRUPTION_LINES_MAX 32
 
 /* What the last line that was not empty was; see splitter_traces.c. */
 enum bk_last_line {
@@ -67,7 +68,9 @@ struct bk_log_lines {
 	bool (*next_record)(struct bk_splitter *c, struct bk_split_entry *cut,
 	    int64_t *line_ms);
 	struct bk_record record;
-	struct bk_traces traces;
+	/* The index is a container's stream, or 0 for the lines without an envelope. */
+	struct bk_traces traces[BK_CONTAINER_STDERR + 1];
+	uint8_t last_stream; /* The stream of the previous line. */
 	/* The bytes at the end of the buffer that have not voted. */
 	size_t unvoted;
 	/* No delimiter ends within this many bytes at the end of the input so far. */
@@ -164,11 +167,25 @@ bk_traces_note_dated(struct bk_traces *t, struct bk_bytes line)
 	    .header = (uint8_t)bk_line_header(line)};
 }
 
-/* Decide whether the undated line at the offset `at` starts a record or joins the current one.
+/* Note that a line of the stream `other` lies before the next line of the stream `t`, whose
+ * last trace has therefore ended. */
+static inline void
+bk_traces_follow(struct bk_traces *t, const struct bk_traces *other)
+{
+	t->at = (struct bk_trace_position){.last = other->at.last,
+	    .stray = t->at.stray,
+	    .follows_object = t->at.follows_object};
+}
+
+/* Return whether the line is a JSON object, or the first part of a long one. */
+bool bk_traces_is_object(const struct bk_container_line *e);
+
+/* Decide whether the undated line `e` starts a record or joins the current one, and update the
+ * state `t` of its stream. The line lies at the offset `at`, and the following one at `next`.
  * After BK_LINE_WAITS, repeat the call when more input has arrived or the record is flushed.
- * The line at the offset 0 never waits. */
-enum bk_joining bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line,
-    size_t at);
+ * The line at the offset 0 never waits. The call may overwrite an unescaped e->text. */
+enum bk_joining bk_splitter_judge(struct bk_splitter *c, struct bk_traces *t,
+    const struct bk_container_line *e, size_t at, size_t next);
 
 /* splitter_times.c */
 

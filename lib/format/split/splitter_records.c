@@ -17,9 +17,8 @@
 /* Lines that keep trickling in do not withhold their record for longer than this. */
 #define WAIT_MAX (5 * BK_SECOND)
 #define USUAL_LINES_MAX 1000
-/* The other stream of a container may interrupt a stack trace for this many lines, and
- * until this long after the record's time, which those lines then get. */
-#define INTERRUPTION_LINES_MAX 32
+/* The other stream of a container may interrupt a stack trace until this long after the
+ * record's time, which those lines then get. */
 #define INTERRUPTION_MS_MAX 1000
 /* A program writes a crash report within BURST_MS, or without a pause of PAUSE_MS. */
 #define BURST_MS 1000
@@ -141,10 +140,12 @@ next_record(struct bk_splitter *c, struct bk_split_entry *cut, int64_t *line_ms,
 		if (r->len == 0 && !(c->log->dater->has_records |= starts))
 			return (false);
 		if (joins_only_traces && starts) {
-			bk_traces_note_dated(&c->log->traces, line);
+			bk_traces_note_dated(c->log->traces, line);
 		} else if (joins_only_traces) {
 			enum bk_joining joining =
-			    bk_splitter_judge(c, line, r->len);
+			    bk_splitter_judge(c, c->log->traces,
+				&(struct bk_container_line){.text = line},
+				r->len, r->len + line.len + c->spec.delim_len);
 
 			if (joining == BK_LINE_WAITS)
 				return (false);
@@ -199,25 +200,22 @@ is_written_apart(const struct bk_splitter *c, const struct bk_container_line *e,
 	    e->ms >= previous_ms + PAUSE_MS);
 }
 
-/* Return whether a container's line ends the open record. An entry is a contiguous range, so
- * a partial line keeps the lines of the other stream that interrupt it. */
-static bool
-ends_wrapped(struct bk_splitter *c, struct bk_container_line *e)
+/* Judge the line `e` at the offset `at` as the continuation of a stack trace that the other
+ * stream has interrupted. The following line begins at `next`. */
+static enum bk_joining
+judge_resumption(struct bk_splitter *c, const struct bk_container_line *e,
+    size_t at, size_t next)
 {
-	struct bk_log_lines *l = c->log;
-	int64_t text_ms;
-	bool starts;
+	struct bk_traces t = c->log->traces[e->stream];
+	bool joins_traces = bk_framing_joins_traces(&c->spec);
+	bool is_inside = c->log->record.last_is_indented ||
+	    bk_line_is_indented(e->text) || t.at.leading > 0;
+	int64_t ms;
 
-	if (l->record.partial_streams & e->stream)
-		return (false);
-	/* The time inside an envelope is not stored, so its zone does not matter. */
-	l->dater->finder.context.is_quiet = e->stream != 0;
-	starts = c->spec.multiline && starts_record(c, e->text, &text_ms);
-	l->dater->has_records |= starts;
-	if (e->stream == 0)
-		e->ms = bk_time_finder_get(&l->dater->finder, e->text);
-	return (l->record.partial_streams == 0 &&
-	    (starts || is_written_apart(c, e, l->record.last_ms)));
+	if (!is_inside || starts_record(c, e->text, &ms))
+		return (BK_LINE_STARTS);
+	return (joins_traces ? bk_splitter_judge(c, &t, e, at, next) :
+			       BK_LINE_JOINS);
 }
 
 /* Set resumes_at if the lines after the record interrupt a stack trace in its last stream.
@@ -226,36 +224,91 @@ static bool
 find_rest_of_trace(struct bk_splitter *c)
 {
 	struct bk_record *r = &c->log->record;
+	bool object_ends = bk_framing_joins_traces(&c->spec) &&
+	    !c->log->traces[c->log->last_stream].at.has_head;
+	enum bk_joining joining = BK_LINE_STARTS;
+	int64_t previous_ms = r->last_ms;
 	struct bk_bytes line;
-	int64_t ms, previous_ms = r->last_ms;
 	size_t at = r->len;
 
-	for (int n = 0; n <= INTERRUPTION_LINES_MAX && at < c->spec.max; n++) {
+	for (int n = 0; n <= BK_INTERRUPTION_LINES_MAX && at < c->spec.max;
+	     n++) {
 		struct bk_container_line e;
 
 		if (!bk_splitter_line_at(c, at, &line))
 			return (r->is_flushed || c->eof ||
 			    bk_buf_len(&c->buf) > c->spec.max);
 		e = bk_splitter_unwrap(c, line);
-		if (e.stream == r->last_stream &&
-		    (r->last_is_indented || bk_line_is_indented(e.text)) &&
-		    !exceeds_span(r, &e) &&
-		    !is_written_apart(c, &e, previous_ms) &&
-		    !starts_record(c, e.text, &ms))
-			r->resumes_at = at;
-		if (e.stream == r->last_stream || e.stream == 0 ||
-		    e.ms > r->time_ms + INTERRUPTION_MS_MAX)
+		if (e.stream == c->log->last_stream && !exceeds_span(r, &e) &&
+		    !is_written_apart(c, &e, previous_ms))
+			joining = judge_resumption(c, &e, at,
+			    at + line.len + c->spec.delim_len);
+		if (e.stream == c->log->last_stream || e.stream == 0 ||
+		    e.ms > r->time_ms + INTERRUPTION_MS_MAX ||
+		    (object_ends && bk_traces_is_object(&e)))
 			break;
 		previous_ms = e.ms;
 		at += line.len + c->spec.delim_len;
 	}
-	return (true);
+	if (joining == BK_LINE_JOINS)
+		r->resumes_at = at;
+	return (joining != BK_LINE_WAITS);
+}
+
+/* Decide whether a container's line, after which the offset `next` follows, ends the open record.
+ * An entry is a contiguous range, so a partial line or a stack trace keeps the lines of the other
+ * stream that interrupt it. */
+static enum bk_joining
+judge_wrapped(struct bk_splitter *c, struct bk_container_line *e, size_t next)
+{
+	struct bk_log_lines *l = c->log;
+	struct bk_record *r = &l->record;
+	bool resumes = r->len > 0 && r->len == r->resumes_at;
+	bool is_switch =
+	    !resumes && l->last_stream != 0 && e->stream != l->last_stream;
+	bool is_first, is_apart, joins_traces;
+	enum bk_joining joining = BK_LINE_JOINS;
+	struct bk_traces t;
+	int64_t text_ms;
+
+	if (r->len < r->resumes_at || (r->partial_streams & e->stream) != 0)
+		return (BK_LINE_JOINS);
+	/* The time inside an envelope is not stored, so its zone does not matter. */
+	l->dater->finder.context.is_quiet = e->stream != 0;
+	is_first = c->spec.multiline && starts_record(c, e->text, &text_ms);
+	l->dater->has_records |= is_first;
+	if (e->stream == 0)
+		e->ms = bk_time_finder_get(&l->dater->finder, e->text);
+	if (r->partial_streams != 0)
+		return (BK_LINE_JOINS);
+	is_apart = is_written_apart(c, e, r->last_ms);
+	joins_traces =
+	    bk_framing_joins_traces(&c->spec) && l->dater->has_records;
+	/* The state must not change unless the line is taken as judged. */
+	t = l->traces[e->stream];
+	if (joins_traces && is_switch)
+		bk_traces_follow(&t, &l->traces[l->last_stream]);
+	if (joins_traces && is_first)
+		bk_traces_note_dated(&t, e->text);
+	else if (joins_traces &&
+	    (joining = bk_splitter_judge(c, &t, e, r->len, next)) ==
+		BK_LINE_WAITS)
+		return (joining);
+	if (is_first || is_apart)
+		joining = BK_LINE_STARTS;
+	if (is_switch && r->len > 0 &&
+	    (joins_traces || joining == BK_LINE_STARTS) &&
+	    !find_rest_of_trace(c))
+		return (BK_LINE_WAITS);
+	if (r->len < r->resumes_at)
+		return (BK_LINE_JOINS);
+	l->traces[e->stream] = t;
+	return (joining);
 }
 
 static void
 note_envelope(struct bk_record *r, const struct bk_container_line *e)
 {
-	r->last_stream = e->stream;
 	if (e->stream == 0)
 		return;
 	r->min_ms = r->last_ms != 0 ? MIN(r->min_ms, e->ms) : e->ms;
@@ -277,6 +330,7 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 	    r->len == 0 || r->partial_streams != 0 || l->dater->has_records) {
 		bool ends, is_full, has_indent, is_flushed = r->is_flushed;
 		struct bk_container_line e;
+		enum bk_joining joining;
 
 		if (!bk_splitter_line_at(c, r->len, &line) ||
 		    line.len > c->spec.max)
@@ -285,18 +339,19 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 			    emit_record(c, cut, line_ms));
 		e = bk_splitter_unwrap(c, line);
 		has_indent = bk_line_is_indented(e.text);
-		ends = r->len >= r->resumes_at && ends_wrapped(c, &e);
-		if (ends && r->last_stream != 0 && e.stream != r->last_stream &&
-		    !find_rest_of_trace(c))
+		joining =
+		    judge_wrapped(c, &e, r->len + line.len + c->spec.delim_len);
+		if (joining == BK_LINE_WAITS)
 			return (false);
 		is_full =
 		    exceeds_span(r, &e) || r->len + line.len > c->spec.max;
-		ends = ((ends && r->len >= r->resumes_at) || is_full) &&
-		    r->len > 0 && emit_record(c, cut, line_ms);
+		ends = (joining == BK_LINE_STARTS || is_full) && r->len > 0 &&
+		    emit_record(c, cut, line_ms);
 		add_line(c, line, e.ms);
 		r->is_flushed = is_flushed;
 		r->last_is_indented = has_indent;
 		note_envelope(r, &e);
+		l->last_stream = e.stream;
 		l->dater->has_envelopes |= e.stream != 0;
 		if (ends)
 			return (true);

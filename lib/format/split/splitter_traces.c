@@ -4,7 +4,9 @@
  *
  * A trace consists of frames, the lines that lead to a frame, and the exception that Python
  * prints after its frames. line_shape.h recognizes a frame, and the head with which a trace
- * begins. The record waits until it is known whether a line leads to a frame.
+ * begins. The record waits until it is known whether a line leads to a frame. A JSON object
+ * belongs to a trace only between the head and a frame. Each stream of a container has its own
+ * traces.
  */
 #include "base/text/prefix.h"
 #include "format/split/line_shape.h"
@@ -19,6 +21,16 @@
 #define ROUTINE_MIN 2
 /* After Python's frames, a series of this many lines with one first word is not a message. */
 #define SERIES_MIN 7
+
+/* The line that is being judged. */
+struct subject {
+	struct bk_traces *traces;
+	size_t at, next; /* The offsets of this line and the following one. */
+	enum bk_line_shape shape;
+	uint64_t word;
+	uint8_t stream;
+	bool is_partial;
+};
 
 /* What the search for the next frame has found. */
 struct outlook {
@@ -60,7 +72,8 @@ is_routine(const struct bk_traces *t, enum bk_line_shape shape, uint64_t word)
 	for (size_t i = 0; i < BK_ROUTINE_WORDS && shape == BK_LINE_TEXT; i++)
 		if (t->routine[i].word == word)
 			return (t->routine[i].count >= ROUTINE_MIN);
-	return (shape == BK_LINE_EVENT || shape == BK_LINE_ERROR);
+	return (shape == BK_LINE_EVENT || shape == BK_LINE_ERROR ||
+	    shape == BK_LINE_OBJECT);
 }
 
 static bool
@@ -77,56 +90,100 @@ is_frame(enum bk_line_shape shape)
 	    shape == BK_LINE_CHAIN);
 }
 
-static bool
-has_json_lines(const struct bk_splitter *c)
+static enum bk_line_shape
+shape_of(const struct bk_container_line *e)
 {
-	return (c->log->traces.at.follows_object ||
+	return (e->is_partial && bk_begins_with(e->text, "{\"") ?
+		BK_LINE_OBJECT :
+		bk_line_shape(e->text));
+}
+
+bool
+bk_traces_is_object(const struct bk_container_line *e)
+{
+	return (bk_begins_with(e->text, "{") && shape_of(e) == BK_LINE_OBJECT);
+}
+
+static bool
+has_json_lines(const struct bk_splitter *c, const struct bk_traces *t)
+{
+	return (t->at.follows_object ||
 	    bk_time_finder_reads_json(&c->log->dater->finder));
 }
 
-/* Search for the frame to which the line before the offset `at` leads. The message after a head
- * may quote routine lines, but a head that follows those belongs to another trace. If there is no
- * head yet, `allows_head` applies only to the line at `at`. */
+/* Return whether the open record is one line of text that may end with the head of a trace,
+ * such as a time followed by "Error: bad response". */
+static bool
+has_head_in_title(const struct bk_splitter *c, const struct bk_traces *t)
+{
+	if (t->at.last != BK_LAST_TITLE || has_json_lines(c, t))
+		return (false);
+
+	struct bk_bytes title = {bk_buf_head(&c->buf), c->log->record.len};
+
+	return (bk_contains(title, "Error") || bk_contains(title, "Exception"));
+}
+
+/* Search for the frame to which a line leads. The message after a head may quote routine lines,
+ * but a head that follows those belongs to another trace. Among JSON lines, it may quote only one
+ * object. If there is no head yet, `allows_head` applies only to the next line. */
 static struct outlook
-find_frame(const struct bk_splitter *c, size_t at, uint64_t first_word,
-    bool has_head, bool allows_head)
+find_frame(struct bk_splitter *c, const struct subject *s, bool has_head,
+    bool allows_head)
 {
 	struct bk_time_finder finder = c->log->dater->finder;
 	struct outlook o = {NO_FRAME, 1, 1, false};
-	size_t limit = at + c->spec.max;
+	size_t at = s->next, limit = at + c->spec.max, interruptions = 0;
+	bool has_object = s->shape == BK_LINE_OBJECT,
+	     is_partial = s->is_partial;
 	struct bk_bytes line = {0};
 	int64_t ms;
 
 	finder.context.is_quiet = true;
-	for (; o.lines <= MESSAGE_MAX && at < limit; o.lines++) {
+	for (; o.lines <= MESSAGE_MAX && at < limit &&
+	     interruptions <= BK_INTERRUPTION_LINES_MAX;
+	     at += line.len + c->spec.delim_len) {
 		bool is_complete = bk_splitter_line_at(c, at, &line);
+		bool is_continued = is_partial;
+		struct bk_container_line e;
 		enum bk_line_shape shape;
 		uint64_t word;
 
 		if (!is_complete && line.len <= c->spec.max)
 			o.end = PAUSE;
-		if (!is_complete || line.len > c->spec.max ||
-		    bk_time_finder_read(&finder, line, &ms))
+		if (!is_complete || line.len > c->spec.max)
 			break;
-		shape = bk_line_shape(line);
-		word = bk_line_first_word(line);
+		e = bk_splitter_unwrap(c, line);
+		if (e.stream != s->stream) {
+			interruptions++;
+			continue;
+		}
+		is_partial = e.is_partial;
+		if (is_continued)
+			continue;
+		if (bk_time_finder_read(&finder, e.text, &ms))
+			break;
+		shape = shape_of(&e);
+		word = bk_line_first_word(e.text);
 		o.is_chained = shape == BK_LINE_CHAIN;
 		if (is_frame(shape))
 			o.end = FRAME;
 		if (is_frame(shape) || (is_head(shape) && !allows_head) ||
-		    (shape == BK_LINE_OBJECT && has_json_lines(c)))
+		    (shape == BK_LINE_OBJECT && has_object &&
+			has_json_lines(c, s->traces)))
 			break;
+		has_object |= shape == BK_LINE_OBJECT;
 		has_head |= is_head(shape);
 		if (!has_head)
 			allows_head = false;
-		if (is_routine(&c->log->traces, shape, word)) {
+		if (is_routine(s->traces, shape, word)) {
 			allows_head = false;
 			if (!has_head)
 				break;
 		}
-		if (word == first_word)
+		if (word == s->word)
 			o.series++;
-		at += line.len + c->spec.delim_len;
+		o.lines++;
 	}
 	return (o);
 }
@@ -162,14 +219,13 @@ extend_trace(struct bk_trace_position *p, enum bk_line_shape shape)
 
 /* Judge a line that is neither empty nor a frame. */
 static enum bk_joining
-judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
-    enum bk_line_shape shape)
+judge_text(struct bk_splitter *c, const struct subject *s, struct bk_bytes line)
 {
-	struct bk_traces *t = &c->log->traces;
+	enum bk_line_shape shape = s->shape;
+	struct bk_traces *t = s->traces;
 	struct bk_trace_position *p = &t->at;
-	uint64_t word = bk_line_first_word(line);
 	bool has_head = p->has_head || is_head(shape);
-	bool is_usual = is_routine(t, shape, word);
+	bool is_usual = is_routine(t, shape, s->word);
 	/* After Python's frames, only a chained exception shows that a routine line is quoted. */
 	bool needs_chain = is_usual && !has_head && p->tail > 0;
 	bool may_quote = has_head || needs_chain;
@@ -187,9 +243,9 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 		return (extend_trace(p, shape));
 	if (is_head(shape) || is_java_message ||
 	    (p->stray == 0 && (may_quote || !is_usual))) {
-		o = find_frame(c, at + line.len + c->spec.delim_len, word,
-		    may_quote, is_java_message || (has_head && !is_usual));
-		if (o.end == PAUSE && at > 0 && !c->eof &&
+		o = find_frame(c, s, may_quote,
+		    is_java_message || (has_head && !is_usual));
+		if (o.end == PAUSE && s->at > 0 && !c->eof &&
 		    !c->log->record.is_flushed)
 			return (BK_LINE_WAITS);
 		if (needs_chain && !o.is_chained)
@@ -205,8 +261,8 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 		p->has_head &= o.end != NO_FRAME;
 		return (joining);
 	}
-	if (o.end != PAUSE || is_usual || shape == BK_LINE_OBJECT)
-		return (begin_entry(t, shape, word));
+	if (o.end != PAUSE || is_usual)
+		return (begin_entry(t, shape, s->word));
 	*p = (struct bk_trace_position){.last = BK_LAST_UNDECIDED,
 	    .has_head = has_head,
 	    .follows_object = p->follows_object};
@@ -214,11 +270,13 @@ judge_text(struct bk_splitter *c, struct bk_bytes line, size_t at,
 }
 
 enum bk_joining
-bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
+bk_splitter_judge(struct bk_splitter *c, struct bk_traces *t,
+    const struct bk_container_line *e, size_t at, size_t next)
 {
-	struct bk_traces *t = &c->log->traces;
 	struct bk_trace_position *p = &t->at;
-	enum bk_line_shape shape = bk_line_shape(line);
+	struct bk_bytes line = e->text;
+	enum bk_line_shape shape = shape_of(e);
+	bool begins_python;
 	enum bk_joining joining = BK_LINE_JOINS;
 	bool is_exception = p->awaits_exception && p->tail == TAIL_MAX &&
 	    !is_frame(shape) && shape != BK_LINE_EMPTY;
@@ -232,20 +290,28 @@ bk_splitter_judge(struct bk_splitter *c, struct bk_bytes line, size_t at)
 		shape = BK_LINE_TEXT;
 	if (is_exception && bk_line_names_class(line))
 		shape = BK_LINE_END;
+	begins_python =
+	    shape == BK_LINE_SURE_HEAD && bk_begins_with(line, "Traceback");
+	/* The weak evidence of a title allows only one object in the message. */
+	if (shape == BK_LINE_OBJECT && has_head_in_title(c, t))
+		p->has_head = p->follows_object = true;
 	if (is_frame(shape)) {
 		p->last = BK_LAST_FRAME;
 		p->leading = p->stray = 0;
 		p->has_head = false;
 		if (shape == BK_LINE_PYTHON_FRAME)
 			p->tail = TAIL_MAX;
-	} else if (shape == BK_LINE_OBJECT && has_json_lines(c)) {
+	} else if (shape == BK_LINE_OBJECT && !p->has_head) {
 		joining = begin_entry(t, shape, 0);
-	} else if (shape != BK_LINE_EMPTY &&
-	    (joining = judge_text(c, line, at, shape)) == BK_LINE_WAITS) {
-		return (joining);
+	} else if (shape != BK_LINE_EMPTY) {
+		struct subject s = {t, at, next, shape,
+		    bk_line_first_word(line), e->stream, e->is_partial};
+
+		if ((joining = judge_text(c, &s, line)) == BK_LINE_WAITS)
+			return (joining);
 	}
-	p->awaits_exception = (p->awaits_exception && !is_exception) ||
-	    (shape == BK_LINE_SURE_HEAD && bk_begins_with(line, "Traceback"));
+	p->awaits_exception =
+	    (p->awaits_exception && !is_exception) || begins_python;
 	p->header = BK_HEADER_NONE;
 	count_down(&p->leading);
 	count_down(&p->stray);
@@ -258,6 +324,7 @@ bk_splitter_resume(struct bk_splitter *c, struct bk_bytes text,
 {
 	struct bk_splitter *old = bk_splitter_of_text(c, text, begins_line);
 	struct bk_time_finder *finder;
+	bool is_partial[BK_CONTAINER_STDERR + 1] = {};
 	struct bk_bytes line;
 	int64_t ms;
 
@@ -268,13 +335,25 @@ bk_splitter_resume(struct bk_splitter *c, struct bk_bytes text,
 	*finder = c->log->dater->finder;
 	finder->context.is_quiet = true;
 	old->eof = true;
-	for (size_t at = 0; bk_splitter_line_at(old, at, &line);
-	     at += line.len + c->spec.delim_len) {
-		if (bk_time_finder_read(finder, line, &ms))
-			bk_traces_note_dated(&old->log->traces, line);
+	for (size_t at = 0, next; bk_splitter_line_at(old, at, &line);
+	     at = next) {
+		struct bk_container_line e = bk_splitter_unwrap(old, line);
+		struct bk_traces *t = &old->log->traces[e.stream];
+		bool is_continued = is_partial[e.stream];
+
+		next = at + line.len + c->spec.delim_len;
+		is_partial[e.stream] = e.is_partial;
+		if (!is_continued && e.stream != c->log->last_stream)
+			bk_traces_follow(t,
+			    &old->log->traces[c->log->last_stream]);
+		c->log->last_stream = e.stream;
+		if (is_continued)
+			continue;
+		if (bk_time_finder_read(finder, e.text, &ms))
+			bk_traces_note_dated(t, e.text);
 		else
-			(void)bk_splitter_judge(old, line, at);
+			(void)bk_splitter_judge(old, t, &e, at, next);
 	}
-	c->log->traces = old->log->traces;
+	memcpy(c->log->traces, old->log->traces, sizeof(c->log->traces));
 	bk_splitter_free(old);
 }

@@ -1,6 +1,7 @@
 /*
  * implied_traces.c - tests which undated lines a splitter joins unless the user asks for
- * records. Each log is built from parts whose entries are known, and is then read in pieces.
+ * records. Each log is built from parts whose entries are known, and is then read in pieces,
+ * both as it is and in the envelopes of containers.
  *
  * suite: slow
  */
@@ -33,6 +34,12 @@ static char text[TEXT_MAX];
 static char fates[TEXT_MAX]; /* The fate of the line at each offset. */
 static size_t len;
 static uint64_t random_state;
+
+enum envelope { PLAIN, CRI, DOCKER };
+
+/* The text as the splitter gets it, and the offset in it of each line of the text. */
+static char input[16 * TEXT_MAX];
+static size_t input_offsets[TEXT_MAX];
 
 static size_t
 below(size_t n)
@@ -122,6 +129,39 @@ add_trace(enum fate first, size_t runtime)
 	}
 }
 
+static char *
+put_docker_line(char *to, const char *line, size_t n)
+{
+	to = stpcpy(to, "{\"log\":\"");
+	for (size_t i = 0; i < n; i++) {
+		if (line[i] < ' ' || line[i] == '"' || line[i] == '\\')
+			to += sprintf(to, "\\u%04x", (unsigned)line[i]);
+		else
+			*to++ = line[i];
+	}
+	return (stpcpy(to,
+	    "\",\"stream\":\"stderr\",\"time\":\"2021-03-09T14:05:07Z\"}\n"));
+}
+
+/* Prepare the input of the next runs. */
+static void
+wrap(enum envelope envelope)
+{
+	char *to = input;
+
+	spec.container = envelope != PLAIN;
+	for (size_t at = 0; at < len; at = next_line(at)) {
+		size_t n = next_line(at) - at;
+
+		input_offsets[at] = (size_t)(to - input);
+		if (envelope == CRI)
+			to = stpcpy(to, "2021-03-09T14:05:07Z stderr F ");
+		to = envelope == DOCKER ? put_docker_line(to, text + at, n) :
+					  mempcpy(to, text + at, n);
+	}
+	input_offsets[len] = (size_t)(to - input);
+}
+
 /* Return the offset of the first line of an entry that has the wrong fate, or 0. */
 static size_t
 check_entry(size_t run_start, size_t run_end, size_t start, size_t end)
@@ -145,30 +185,38 @@ static bool
 run(size_t start, size_t end, size_t read_max)
 {
 	struct bk_splitter *c = bk_splitter_new(&spec);
-	size_t from = start - MIN(start, RECALL_SIZE), at = start, wrong = 0;
-	const uint8_t *bytes = (const uint8_t *)text;
+	size_t first = input_offsets[start], last = input_offsets[end];
+	size_t from = first - MIN(first, RECALL_SIZE), at = start, wrong = 0;
+	const uint8_t *bytes = (const uint8_t *)input;
+	bool is_whole = true;
 	struct bk_split_entry cut;
 
-	(void)bk_splitter_recall(c, (struct bk_bytes){bytes, start}, true);
+	(void)bk_splitter_recall(c, (struct bk_bytes){bytes, first}, true);
 	if (spec.implies_records)
 		bk_splitter_resume(c,
-		    (struct bk_bytes){bytes + from, start - from}, from == 0);
-	for (size_t fed = start; fed < end || bk_splitter_flush(c);) {
+		    (struct bk_bytes){bytes + from, first - from}, from == 0);
+	for (size_t fed = first; fed < last || bk_splitter_flush(c);) {
 		size_t space, n = 1 + below(read_max);
 		uint8_t *to = bk_splitter_reserve(c, &space);
 
-		n = MIN(n, MIN(space, end - fed));
-		memcpy(to, text + fed, n);
+		n = MIN(n, MIN(space, last - fed));
+		memcpy(to, input + fed, n);
 		bk_splitter_commit(c, n);
 		fed += n;
-		for (; bk_splitter_next(c, &cut) == BK_OK;
-		     at += cut.payload.len + 1)
+		while (bk_splitter_next(c, &cut) == BK_OK) {
+			size_t entry = at;
+
+			for (uint32_t i = 0; i <= cut.more_lines; i++)
+				at = next_line(at);
+			is_whole &= cut.payload.len + 1 ==
+			    input_offsets[at] - input_offsets[entry];
 			if (wrong == 0)
-				wrong = check_entry(start, end, at,
-				    at + cut.payload.len + 1);
+				wrong = check_entry(start, end, entry, at);
+		}
 	}
 	bk_splitter_free(c);
 	return (is_int(at, end, "the end of the entries") &&
+	    ok(is_whole, "each entry has its lines") &&
 	    ok(wrong == 0, "the run from %zu to %zu: %c at %zu: %.40s", start,
 		end, fates[wrong], wrong, text + wrong));
 }
@@ -177,7 +225,11 @@ run(size_t start, size_t end, size_t read_max)
 static void
 check(void)
 {
-	(void)(run(0, len, TEXT_MAX) && run(0, len, 7));
+	for (enum envelope e = PLAIN; e <= DOCKER; e++) {
+		wrap(e);
+		(void)(run(0, len, TEXT_MAX) &&
+		    run(0, len, e == PLAIN ? 7 : 300));
+	}
 	len = 0;
 }
 
@@ -185,8 +237,12 @@ check(void)
 static void
 check_resumed(void)
 {
-	for (size_t at = next_line(0); at < len && run(at, len, TEXT_MAX);)
-		at = next_line(at);
+	for (enum envelope e = PLAIN; e <= CRI; e++) {
+		wrap(e);
+		for (size_t at = next_line(0);
+		     at < len && run(at, len, TEXT_MAX);)
+			at = next_line(at);
+	}
 	check();
 }
 
@@ -534,6 +590,52 @@ test_json(void)
 	check_resumed();
 }
 
+#define OBJECT "{\"status\":502}\n"
+
+static void
+test_objects(void)
+{
+	tap_case("objects between a head and its frames join the trace");
+	add(STARTS, DATED "Error: bad\n" OBJECT OBJECT "  at a\n");
+	add(STARTS, "2021-03-09T14:05:07Z TypeError: bad\n" OBJECT "  at a\n");
+	check();
+	add(STARTS, DATED_JSON "Error: bad\n" OBJECT "  at a\n");
+	check();
+
+	tap_case("objects after an exception of Python are entries");
+	for (size_t n = 1; n <= 8; n++) {
+		add(STARTS, DATED PYTHON_TRACE);
+		repeat(STARTS, n, OBJECT);
+	}
+	check_resumed();
+
+	tap_case(
+	    "objects before frames are entries unless a head precedes them");
+	for (size_t n = 1; n <= 3; n++) {
+		add(STARTS, DATED);
+		repeat(STARTS, n, OBJECT);
+		add(JOINS, "  indented\n");
+		add(STARTS, DATED JAVA_TRACE);
+		repeat(STARTS, n, OBJECT);
+		add(JOINS, "  indented\n");
+	}
+	check_resumed();
+
+	tap_case(
+	    "an error without frames does not take the objects before a trace");
+	add(STARTS, DATED);
+	add(STARTS, "Error: timeout\n");
+	repeat(STARTS, 3, OBJECT);
+	add(JOINS, "TypeError: no id\n  at a\n");
+	add(STARTS, "Error: timeout\n");
+	repeat(STARTS, 2, OBJECT);
+	add(JOINS, "  indented\n");
+	add(STARTS, "2021-03-09T14:05:07Z Error: timeout\n");
+	repeat(STARTS, 2, OBJECT);
+	add(JOINS, "  indented\n");
+	check();
+}
+
 static void
 make_random_log(void)
 {
@@ -562,6 +664,7 @@ test_random(void)
 		random_state = seed;
 		lines_max = below(4) == 0 ? 8 : 400;
 		make_random_log();
+		wrap((enum envelope)(seed % (DOCKER + 1)));
 		for (size_t start = 0, end = 0; is_right && end < len;
 		     start = end) {
 			for (size_t n = 1 + below(lines_max);
@@ -586,6 +689,7 @@ main(void)
 	test_java_logging();
 	test_gin();
 	test_json();
+	test_objects();
 	test_random();
 	return (tap_done());
 }

@@ -163,3 +163,51 @@ crash() {
 	run -0 bk-add --container log plain
 	[[ $output = *'no time found'* ]]
 }
+
+# ships_by_default SHAPE: like "ships", for a bk-ship that joins only stack traces.
+ships_by_default() {
+	local file
+	for file in cri docker; do
+		prints_nothing bk-ship --container $file $file
+		bk-read $file | cmp - ./$file
+		has_shape $file "$1"
+	done
+}
+
+# bats test_tags=quick
+@test "bk-ship counts each undated request of a container, even after a run that joined them" {
+	local all file
+	write "1 out F $dated" '1 out F status=502 n=0'
+	ships 1:2 --multiline
+	mapfile -t all < <(seq -f '1 out F status=502 n=%g' 50; seq -f '1 out F {"status":502,"n":%g}' 50)
+	write "${all[@]}"
+	for file in cri docker; do
+		bk-ship --container $file $file
+		bk-read $file | cmp - ./$file
+		[ "$(bk-read --where status=502 --tally $file)" = 100 ]
+	done
+}
+
+@test "bk-ship keeps a trace whole around the other stream's lines, except for JSON objects" {
+	write "1 out F $dated" '1 err F Error: x' '1 out F {"a":1}' '1 err F   at a' '1 out F GET /' '1 err F   at b' \
+	    '1 out F GET /' '1 out F GET /' '1 err F INFO: done' \
+	    '2 err F Error: y' '2 err F   at a' '2 out F {"a":2}' '2 out F {"a":3}' '2 err F   at b'
+	ships_by_default '1:6 1:1 1:1 1:1 2:2 2:1 2:2'
+}
+
+@test "the traces of one stream take no independent lines of either stream" {
+	local python=('1 err F Traceback (most recent call last):' '1 err F   File "a.py"' '1 err F KeyError: 1')
+	write "1 err F $dated" "${python[@]}" '1 out F a=1' '1 out F b=2' "1 out F $dated" '1 err F c=3' \
+	    '1 out F d=4' '1 err F Error: x' '1 err F   at a'
+	ships_by_default '1:4 1:1 1:1 1:1 1:1 1:1 1:2'
+	write "${python[@]}" '1 out F GET /'
+	ships_by_default '1:4 1:1 1:1 1:1 1:1 1:1 1:2 1:3 1:1'
+	write '1 err F e=5' '1 err F f=6'
+	ships_by_default '1:4 1:1 1:1 1:1 1:1 1:1 1:2 1:3 1:1 1:1 1:1'
+}
+
+@test "bk-ship judges a divided line by its first part" {
+	write "1 err F $dated" '1 err F Traceback (most recent call last):' '1 err F   File "a.py"' '1 err F KeyError: 1' \
+	    '1 err P {"a":"' '1 err F   b"}' '1 err F own' '1 err P text' '1 err F   no frame' '1 err F own'
+	ships_by_default '1:4 1:2 1:1 1:2 1:1'
+}

@@ -66,10 +66,10 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 	is_stored
 }
 
-@test "--multiline, --container and bk-add join every undated line" {
+@test "--multiline and bk-add join every undated line" {
 	{ dated; requests 200; } >"$file"
 	bk-ship --multiline asked "$file"
-	bk-ship --container wrapped "$file"
+	bk-ship --multiline --container wrapped "$file"
 	bk-add --multiline stream "$file"
 	for log in asked wrapped stream; do
 		[ "$(count_entries $log)" = 1 ]
@@ -92,8 +92,8 @@ as_unit() {
 	as_unit expression MULTILINE=^2
 	as_unit option OPTIONS=--multiline
 	as_unit container OPTIONS=--container
-	[ "$(count_entries implied.app.log)" = 201 ]
-	for log in expression option container; do
+	[ "$(count_entries implied.app.log) $(count_entries container.app.log)" = '201 201' ]
+	for log in expression option; do
 		[ "$(count_entries $log.app.log)" = 1 ]
 	done
 }
