@@ -12,7 +12,16 @@
 #include <stdlib.h>
 #include <sysexits.h>
 
+/* The limits of all files together. */
+#define LINES_MAX 10'000'000
+#define MIB_MAX 256
+/* No entry is longer than this. */
+#define LINE_MIB_MAX 5
+#define READ_SIZE 65536
+
 static struct bk_opt_list lines;
+static char *texts; /* The lines, each followed by a NUL. */
+static size_t texts_size, texts_capacity, bytes_read;
 
 /* Any character beyond ASCII counts as a letter. */
 static bool
@@ -25,23 +34,56 @@ has_letter_or_digit(const char *line)
 }
 
 static void
+add_line(const char *path, unsigned number, const char *line, bool *has_warned)
+{
+	size_t size = strlen(line) + 1;
+
+	if (BK_ARRAY_RESERVE(texts, texts_capacity, texts_size + size) != 0)
+		exit(bk_runtime_fail(BK_ENOMEM, "%s", path));
+	memcpy(texts + texts_size, line, size);
+	texts_size += size;
+	lines.n++;
+	if (*has_warned || has_letter_or_digit(line))
+		return;
+	*has_warned = true;
+	bk_log(BK_LOG_WARNING,
+	    "option --find-from: %s:%u: the line '%s' has no letter or digit, so it may select many unrelated entries",
+	    path, number, line);
+}
+
+[[noreturn]] static void
+refuse_list(const char *path)
+{
+	bk_log(BK_LOG_ERROR,
+	    "option --find-from: %s: the list exceeds %d lines or %d MiB; search for its parts separately",
+	    path, LINES_MAX, MIB_MAX);
+	exit(EX_DATAERR);
+}
+
+static void
 read_file(const char *path)
 {
 	FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
-	struct bk_text text = {.comments = BK_COMMENTS_NONE};
-	const char *line;
+	struct bk_text text = {.more = true,
+	    .comments = BK_COMMENTS_NONE,
+	    .max = (size_t)LINE_MIB_MAX << 20};
+	uint8_t block[READ_SIZE];
 	bool has_warned = false;
+	char *line;
 
-	while (file != NULL && (line = bk_text_read(&text, file)) != NULL) {
-		if (BK_ARRAY_GROW(lines.values, lines.n) != 0 ||
-		    (lines.values[lines.n++] = strdup(line)) == NULL)
-			exit(bk_runtime_fail(BK_ENOMEM, "%s", path));
-		if (has_warned || has_letter_or_digit(line))
-			continue;
-		has_warned = true;
-		bk_log(BK_LOG_WARNING,
-		    "option --find-from: %s:%u: the line '%s' has no letter or digit, so it may select many unrelated entries",
-		    path, text.number, line);
+	while (file != NULL && text.more && text.why == NULL) {
+		text.input = (struct bk_bytes){block,
+		    fread(block, 1, sizeof(block), file)};
+		text.more = text.input.len == sizeof(block);
+		if (ferror(file))
+			break;
+		if ((bytes_read += text.input.len) > (size_t)MIB_MAX << 20)
+			refuse_list(path);
+		while ((line = bk_text_next(&text)) != NULL)
+			add_line(path, text.number, bk_text_trim(line),
+			    &has_warned);
+		if (lines.n > LINES_MAX)
+			refuse_list(path);
 	}
 	if (file == NULL || ferror(file)) {
 		bk_log(BK_LOG_ERROR, "option --find-from: %s: %s", path,
@@ -67,5 +109,11 @@ find_from_read(struct bk_opt_list paths)
 		bk_log(BK_LOG_WARNING,
 		    "option --find-from: %s has no text to search for",
 		    paths.values[0]);
+	if ((lines.values = calloc(lines.n + 1, sizeof(*lines.values))) == NULL)
+		exit(bk_runtime_fail(BK_ENOMEM, "--find-from"));
+	for (size_t i = 0, at = 0; i < lines.n; i++) {
+		lines.values[i] = texts + at;
+		at += strlen(lines.values[i]) + 1;
+	}
 	return (lines);
 }

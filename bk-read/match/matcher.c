@@ -9,6 +9,7 @@
 #include "bk-read/match/word_set.h"
 #include "bk-read/match/words.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -25,22 +26,24 @@
 enum method { BY_WORD_SET, BY_FOLDED_SET, ONE_BY_ONE, NMETHODS };
 
 struct matcher {
+	/* A copy of the matcher borrows the texts, their parts and the sets. */
+	bool is_copy;
 	struct bk_bytes *texts; /* The texts of --find-from and --find. */
-	/* The longest part of each text that literal_find() can search for. */
+	/* For each text from `nset` on, the longest part that literal_find() can search for. */
 	struct bk_bytes *parts;
 	/* With `needs_alternative`, a match has one of the first `nalternatives` texts. */
 	size_t nalternatives;
 	bool needs_alternative;
 	/* The sets hold the first `nset` alternatives, of which the word set has the first
-	 * `nplain`. Copies of the matcher borrow the sets. */
-	struct word_set *set, *own_set;
-	struct folded_set *folded, *own_folded;
+	 * `nplain`. */
+	struct word_set *set;
+	struct folded_set *folded;
 	size_t nplain, nset;
 	struct bk_buf folded_payload;
 	/* Every matching payload contains the part of at least one alternative. */
 	bool skips_by_parts;
-	/* One for each text, then for each --grep, and from `first_omit` on for each --omit.
-	 * A text has no form if a set holds it, or if words_find() suffices. */
+	/* One for each text from `nset` on, then for each --grep, and from `first_omit` on for each
+	 * --omit; see expression_at(). A text has no form if words_find() suffices. */
 	struct expression *expressions;
 	size_t ntexts, first_omit, nexpressions;
 	bool ignore_case, journal;
@@ -56,18 +59,28 @@ struct matcher {
 	const char *failure; /* The reason for the last BK_MATCH_FAILED. */
 };
 
+static inline struct expression *
+expression_at(const struct matcher *m, size_t i)
+{
+	assert(i >= m->nset);
+	return (&m->expressions[i - m->nset]);
+}
+
 void
 matcher_free(struct matcher *m)
 {
 	if (m == NULL)
 		return;
-	for (size_t i = 0; m->expressions != NULL && i < m->nexpressions; i++)
-		expression_fini(&m->expressions[i]);
+	for (size_t i = m->nset; m->expressions != NULL && i < m->nexpressions;
+	     i++)
+		expression_fini(expression_at(m, i));
 	free(m->expressions);
-	free(m->texts);
-	free(m->parts);
-	word_set_free(m->own_set);
-	folded_set_free(m->own_folded);
+	if (!m->is_copy) {
+		word_set_free(m->set);
+		folded_set_free(m->folded);
+		free(m->texts);
+		free(m->parts);
+	}
 	bk_buf_fini(&m->folded_payload);
 	if (m->own_state != NULL)
 		m->further->free(m->own_state);
@@ -76,7 +89,7 @@ matcher_free(struct matcher *m)
 	free(m);
 }
 
-/* Returns a copy of `model` whose texts and expressions are still to be set. */
+/* Returns a copy of `model` without expressions. */
 static struct matcher *
 allocate(const struct matcher *model)
 {
@@ -85,20 +98,20 @@ allocate(const struct matcher *model)
 	if (m == NULL)
 		return (NULL);
 	*m = *model;
-	m->own_set = NULL;
-	m->own_folded = NULL;
+	m->expressions = NULL;
 	m->folded_payload = (struct bk_buf){0};
 	m->own_state = NULL;
 	m->short_format = (struct short_format){0};
 	m->envelope = (struct envelope){0};
-	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
-	m->parts = calloc(m->ntexts + 1, sizeof(*m->parts));
-	m->expressions = calloc(m->nexpressions + 1, sizeof(*m->expressions));
-	if (m->texts == NULL || m->parts == NULL || m->expressions == NULL) {
-		matcher_free(m);
-		m = NULL;
-	}
 	return (m);
+}
+
+static bool
+allocate_expressions(struct matcher *m)
+{
+	m->expressions =
+	    calloc(m->nexpressions - m->nset + 1, sizeof(*m->expressions));
+	return (m->expressions != NULL);
 }
 
 static void
@@ -143,17 +156,20 @@ needs_folding(const struct matcher *m, const char *text)
 static bool
 set_text(struct matcher *m, size_t i, const char *text)
 {
-	struct bk_bytes *part = &m->parts[i];
-	bool folds = needs_folding(m, text);
+	struct bk_bytes *part;
+	bool folds;
 
-	*part = m->texts[i] = bk_text_bytes(text);
-	if (folds)
-		*part = longest_ascii_part(text);
+	m->texts[i] = bk_text_bytes(text);
+	if (i < m->nset)
+		return (true);
+	folds = needs_folding(m, text);
+	part = &m->parts[i - m->nset];
+	*part = folds ? longest_ascii_part(text) : m->texts[i];
 	if (i >= m->nalternatives)
 		require(m, part->data, part->len);
 	else
 		m->skips_by_parts &= part->len >= REQUIRED_MIN;
-	return (!folds || i < m->nset || words_fold(&m->expressions[i], text));
+	return (!folds || words_fold(expression_at(m, i), text));
 }
 
 static void
@@ -200,6 +216,10 @@ set_alternatives(struct matcher *m, const struct matcher_spec *spec)
 	m->nplain = next[BY_FOLDED_SET];
 	m->nset = next[ONE_BY_ONE];
 	m->skips_by_parts &= m->nset == 0;
+	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
+	m->parts = calloc(m->ntexts - m->nset + 1, sizeof(*m->parts));
+	if (m->texts == NULL || m->parts == NULL || !allocate_expressions(m))
+		return (false);
 	for (size_t i = 0; i < m->nalternatives; i++) {
 		const char *text = alternative(spec, i);
 		enum method method = best_method(m, text);
@@ -210,13 +230,12 @@ set_alternatives(struct matcher *m, const struct matcher_spec *spec)
 			return (false);
 	}
 	if (m->nplain > 0 &&
-	    (m->set = m->own_set =
-		    word_set_new(m->texts, m->nplain, m->ignore_case)) == NULL)
+	    (m->set = word_set_new(m->texts, m->nplain, m->ignore_case)) ==
+		NULL)
 		return (false);
 	if (m->nset == m->nplain)
 		return (true);
-	m->folded = m->own_folded =
-	    folded_set_new(m->texts + m->nplain, m->nset - m->nplain);
+	m->folded = folded_set_new(m->texts + m->nplain, m->nset - m->nplain);
 	return (m->folded != NULL);
 }
 
@@ -246,10 +265,10 @@ matcher_new(const struct matcher_spec *spec)
 		return (NULL);
 	}
 	for (size_t i = 0; i < grep.n; i++)
-		set_grep(m, &m->expressions[ntexts + i], grep.values[i],
+		set_grep(m, expression_at(m, ntexts + i), grep.values[i],
 		    spec->keys);
 	for (size_t i = 0; i < spec->omit.n; i++)
-		expression_init(&m->expressions[m->first_omit + i], "omit",
+		expression_init(expression_at(m, m->first_omit + i), "omit",
 		    spec->omit.values[i], m->ignore_case);
 	return (m);
 }
@@ -270,7 +289,7 @@ matcher_accepts_any(const struct matcher *m)
 static inline bool
 is_plain_text(const struct matcher *m, size_t i)
 {
-	return (m->expressions[i].forms[FORM_MAIN] == NULL);
+	return (expression_at(m, i)->forms[FORM_MAIN] == NULL);
 }
 
 /* Searches for the text or expression `i`. The result is that of expression_test(). */
@@ -279,7 +298,7 @@ search(struct matcher *m, size_t i, struct bk_bytes payload)
 {
 	if (!is_plain_text(m, i))
 		return (
-		    expression_test(&m->expressions[i], payload, &m->failure));
+		    expression_test(expression_at(m, i), payload, &m->failure));
 	return (
 	    words_find(payload, 0, m->texts[i], m->ignore_case) < payload.len);
 }
@@ -402,7 +421,7 @@ test_texts(struct matcher *m, struct bk_bytes payload)
 		return (BK_NO_MATCH);
 	for (size_t i = m->nalternatives; i < m->nexpressions; i++) {
 		bool unwraps =
-		    m->expressions[i].defines_field && form == SHORT_FOREIGN;
+		    expression_at(m, i)->defines_field && form == SHORT_FOREIGN;
 		int found = unwraps ? search_unwrapped(m, i, payload) :
 				      search_entry(m, i, payload, printed);
 
@@ -438,17 +457,17 @@ copy_state(const void *state)
 
 	if (m == NULL)
 		return (NULL);
-	if (m->further != NULL &&
-	    (m->further_state = m->own_state =
-		    m->further->copy(model->further_state)) == NULL) {
+	m->is_copy = true;
+	if (!allocate_expressions(m) ||
+	    (m->further != NULL &&
+		(m->further_state = m->own_state =
+			m->further->copy(model->further_state)) == NULL)) {
 		matcher_free(m);
 		return (NULL);
 	}
-	memcpy(m->texts, model->texts, m->ntexts * sizeof(*m->texts));
-	memcpy(m->parts, model->parts, m->ntexts * sizeof(*m->parts));
-	for (size_t i = 0; i < m->nexpressions; i++) {
-		if (!expression_copy(&m->expressions[i],
-			&model->expressions[i])) {
+	for (size_t i = m->nset; i < m->nexpressions; i++) {
+		if (!expression_copy(expression_at(m, i),
+			expression_at(model, i))) {
 			matcher_free(m);
 			return (NULL);
 		}
@@ -491,8 +510,8 @@ matcher_mark(struct matcher *m, struct bk_bytes payload, bool *marks)
 	for (size_t i = 0; i < m->first_omit; i++) {
 		bool is_folded = i >= m->nplain && i < m->nset;
 
-		if (!is_plain_text(m, i))
-			expression_mark(&m->expressions[i], payload, marks);
+		if (i >= m->nset && !is_plain_text(m, i))
+			expression_mark(expression_at(m, i), payload, marks);
 		else if (!is_folded)
 			words_mark(payload, m->texts[i], m->ignore_case, marks);
 	}

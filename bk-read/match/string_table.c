@@ -87,12 +87,6 @@ string_table_add(struct string_table *t, struct bk_bytes s)
 	return (&t->items[t->n - 1]);
 }
 
-bool
-string_table_has(const struct string_table *t, struct bk_bytes s)
-{
-	return (t->n > 0 && probe(t, s, hash_of(t, s))->item != 0);
-}
-
 size_t
 string_table_size(const struct string_table *t)
 {

@@ -9,9 +9,9 @@ struct string_item {
 	int64_t count;
 };
 
-/* A zeroed table is empty. Several threads may search it at once. */
+/* A zeroed table is empty. */
 struct string_table {
-	/* The owner may reorder the items once it no longer adds or finds strings. */
+	/* The owner may reorder the items once it no longer adds strings. */
 	struct string_item *items;
 	size_t n;
 	uint8_t *bytes;
@@ -24,7 +24,6 @@ struct string_table {
 /* Returns the string's item, whose count is 0 if it is new, or NULL when out of memory.
  * The item is valid until the next call. */
 struct string_item *string_table_add(struct string_table *t, struct bk_bytes s);
-bool string_table_has(const struct string_table *t, struct bk_bytes s);
 /* Returns the bytes that the strings and their bookkeeping take. */
 size_t string_table_size(const struct string_table *t);
 void string_table_fini(struct string_table *t);

@@ -8,11 +8,11 @@
 #include "bk-read/match/word_set.h"
 
 #include "bk-read/match/literal.h"
-#include "bk-read/match/string_table.h"
 #include "bk-read/match/words.h"
 
 #include <assert.h>
 #include <limits.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -22,8 +22,18 @@
 #define FILTER_BITS_MAX 24
 #define SLOTS_PER_PIECE 32
 
+/* The table refers to the caller's texts, because a copy would double the memory of a list. */
+struct member {
+	uint32_t hash;
+	uint32_t
+	    number; /* The text's index plus 1, or 0 if the place is free. */
+};
+
 struct word_set {
-	struct string_table texts; /* In lower case, if case is ignored. */
+	const struct bk_bytes *texts;
+	struct member *table;
+	size_t table_mask;
+	uint8_t seed[crypto_shorthash_KEYBYTES];
 	bool ignore_case, has_length[WORD_SET_TEXT_MAX + 1];
 	size_t shortest, longest, width, stride;
 	uint64_t mask, ignored;
@@ -57,15 +67,37 @@ fold(const struct word_set *s, struct bk_bytes text,
 	return ((struct bk_bytes){folded, text.len});
 }
 
+/* Returns the member that equals the text, or the free place where it belongs. */
+static struct member *
+probe(const struct word_set *s, struct bk_bytes text, uint32_t *hash)
+{
+	uint8_t folded[2][WORD_SET_TEXT_MAX], digest[crypto_shorthash_BYTES];
+
+	text = fold(s, text, folded[0]);
+	(void)crypto_shorthash(digest, text.data, text.len, s->seed);
+	*hash = bk_be32_get(digest);
+	for (size_t i = *hash;; i++) {
+		struct member *m = &s->table[i & s->table_mask];
+
+		if (m->number == 0 ||
+		    (m->hash == *hash &&
+			bk_bytes_equal(fold(s, s->texts[m->number - 1],
+					   folded[1]),
+			    text)))
+			return (m);
+	}
+}
+
 struct word_set *
 word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 {
 	struct word_set *s = calloc(1, sizeof(*s));
-	uint8_t folded[WORD_SET_TEXT_MAX];
 	unsigned bits = FILTER_BITS_MIN;
 
 	if (s == NULL)
 		return (NULL);
+	assert(n < UINT32_MAX);
+	s->texts = texts;
 	s->ignore_case = ignore_case;
 	s->shortest = WORD_SET_TEXT_MAX;
 	for (size_t i = 0; i < n; i++) {
@@ -85,13 +117,19 @@ word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 	memset(&s->mask, 0xff, s->width);
 	memset(&s->ignored, ignore_case ? LITERAL_CASE_BIT : 0, s->width);
 	s->filter = calloc((size_t)1 << bits, 1);
+	while (s->table_mask < 2 * n)
+		s->table_mask = 2 * s->table_mask + 1;
+	s->table = calloc(s->table_mask + 1, sizeof(*s->table));
+	if (s->filter == NULL || s->table == NULL) {
+		word_set_free(s);
+		return (NULL);
+	}
+	randombytes_buf(s->seed, sizeof(s->seed));
 	for (size_t i = 0; i < n; i++) {
-		if (s->filter == NULL ||
-		    string_table_add(&s->texts, fold(s, texts[i], folded)) ==
-			NULL) {
-			word_set_free(s);
-			return (NULL);
-		}
+		uint32_t hash;
+		struct member *m = probe(s, texts[i], &hash);
+
+		*m = (struct member){hash, (uint32_t)i + 1};
 		for (size_t k = 0; k < s->stride; k++)
 			s->filter[slot_of(s, texts[i].data + k, s->width)] |=
 			    (uint8_t)(1U << k);
@@ -104,7 +142,7 @@ word_set_free(struct word_set *s)
 {
 	if (s == NULL)
 		return;
-	string_table_fini(&s->texts);
+	free(s->table);
 	free(s->filter);
 	free(s);
 }
@@ -113,15 +151,14 @@ static bool
 matches_at(const struct word_set *s, struct bk_bytes payload, size_t at)
 {
 	size_t longest = MIN(s->longest, payload.len - at);
-	uint8_t folded[WORD_SET_TEXT_MAX];
+	uint32_t hash;
 
 	if (!words_may_begin(payload, at))
 		return (false);
 	for (size_t len = s->shortest; len <= longest; len++)
 		if (s->has_length[len] && words_may_end(payload, at + len) &&
-		    string_table_has(&s->texts,
-			fold(s, (struct bk_bytes){payload.data + at, len},
-			    folded)))
+		    probe(s, (struct bk_bytes){payload.data + at, len}, &hash)
+			    ->number != 0)
 			return (true);
 	return (false);
 }

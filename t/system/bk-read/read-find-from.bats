@@ -39,15 +39,35 @@ prints() {
 	prints 'b2:x \nc3 D4' --find-from three --context 1 log
 }
 
-@test "a file with CRLF, a BOM, empty lines or no final newline gives the clean result" {
+@test "a file with CRLF, a BOM, blanks, empty lines or no final newline gives the clean result" {
 	printf '%s\n' a b c '' 'd e' d | bk-add log
 	for content in 'a\nc\nd e\n' 'a\r\nc\r\nd e\r\n' '\xef\xbb\xbfa\nc\nd e\n' \
-	    '\na\n\r\n \nc\nd e\n\n' 'a\nc\nd e'; do
+	    '\na\n\r\n \nc\nd e\n\n' 'a\nc\nd e' ' a\t\nc \r\n\xc2\xa0d e\xe2\x80\x8b'; do
 		printf %b "$content" >ids
 		prints 'a c d e' --find-from ids log
 	done
-	iconv -t UTF-16 ids >wide
+	iconv -f UTF-8 -t UTF-16 ids >wide
 	prints 'a c d e' --find-from wide log
+}
+
+@test "a million ids take at most 200 MB" {
+	seq -f 'request %064.0f done' 999998 1000002 | bk-add log
+	seq -f '%064.0f' 1000000 >ids
+	/usr/bin/time -o usage -f %M bk-read --find-from ids --tally log >count
+	[ "$(<count)" = 3 ]
+	(($(<usage) < 200000000 / 1024))
+}
+
+@test "an endless list or line is refused" {
+	local line
+	bk-add -m a log
+	for line in abc "$(printf %01000d 0)"; do
+		run -65 bk-read --find-from <(yes "$line") log
+		[[ $output = *'the list exceeds 10000000 lines or 256 MiB'* ]]
+	done
+	run -65 bk-read --find-from <(echo a; yes | tr -d '\n') log
+	[[ $output = *':2: the line is too long'* ]]
+	prints a --find-from <(echo a; printf '%05242880d' 0) log
 }
 
 @test "a line without a letter or digit is found, with one warning" {
