@@ -258,6 +258,8 @@ put_job(struct listing *l)
 	l->left--;
 	l->first_id = bk_hub_header_first_id(l->message.header, j->id);
 	l->origin = bk_dead_letter_origin(&l->message);
+	l->origin.id = bk_hub_header_resolve_id(l->message.header, l->origin.id,
+	    l->origin.id);
 	bk_buf_consume(&l->key, bk_buf_len(&l->key));
 	if (l->message.has_id &&
 	    bk_job_key(l->call.topic, &l->message, &l->key) == -1)

@@ -2,6 +2,7 @@
 #include "hub-relay/shard/shard_impl.h"
 
 #include "base/array.h"
+#include "hub-relay/core/key_id.h"
 #include "hub-relay/delays/codec.h"
 #include "wire/hedwig/hedwig_unique.h"
 
@@ -37,12 +38,18 @@ int
 delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
     const struct bk_hub_message *m)
 {
+	const struct bk_region *self = &s->hub->region;
+	struct bk_hub_message keyed = *m;
 	int rc;
 
-	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	rc = delay_body_put(due, m, &s->scratch);
 	r->type = REC_DELAY;
 	r->id = s->delays.last_id + 1;
+	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
+	rc = key_id_assign(key_range_of(KEY_OF_DELAY_ID,
+			       bk_text_bytes(self->name), self->restore_id),
+	    r->id, &keyed, &s->scratch2);
+	if (rc == 0)
+		rc = delay_body_put(due, &keyed, &s->scratch);
 	r->body = bk_buf_content(&s->scratch);
 	if (rc == 0 && add(s, r, due, r->time_ms) == 0 && shard_put(s, r) != 0)
 		return (0);

@@ -2,7 +2,7 @@
  * job_key.c - builds the key of a job, as TOPIC:ID.RESTORE_ID.
  *
  * A job that was first published without a restore id has the key TOPIC:ID; see
- * base/restore_id.h.
+ * base/restore_id.h. ID is the job's key id if it has one, and else its first id.
  *
  * Applications store keys, so the key of a given job must never change.
  */
@@ -38,7 +38,7 @@ bk_job_key(struct bk_bytes topic, const struct bk_hub_message *m,
 
 	if (!bk_dead_origin_is_known(&origin)) {
 		origin.topic = topic;
-		origin.id = bk_hub_header_first_id(m->header, m->id);
+		origin.id = bk_hub_header_key_id(m->header, m->id);
 	}
 	if (put_topic(out, origin.topic) == -1)
 		return (-1);

@@ -89,16 +89,20 @@ keys_match() {
 	keys_match 8
 }
 
-@test "a delayed message that is due after a restore does not get a lost job's key" {
+# bats test_tags=quick
+@test "delayed jobs keep their keys through a restore, and share none with other jobs" {
+	local round
 	one_shard
 	hub-sub -s worker -c 0 orders
-	hub-pub --delay 2s -m delayed orders
+	seq -f delayed-%g 3 | hub-pub --delay 3s orders
 	bk-ledger backup saved
-	publish orders lost 1
-	hub-sub -s worker --drain -o '%K %s\n' orders | grep lost >seen
-	restore_from saved
-	timeout 60 hub-sub -s worker -c 1 -o '%K %s\n' orders >>seen
-	keys_match 2
+	for round in 1 2; do
+		[ $round = 1 ] || restore_from saved
+		publish orders plain$round $round
+		hub-pub --delay 1ms -m later$round orders
+		timeout 60 hub-sub -s worker -c $((round + 4)) -o '%K %s\n' orders >>seen
+	done
+	keys_match 8
 }
 
 # reject: makes dead letters of the waiting jobs, and adds their keys to "seen".
@@ -127,6 +131,31 @@ reject() {
 	done
 	[ "$(grep -c ' new-1$' seen)" -eq 5 ]
 	keys_match 4
+}
+
+@test "a delayed job keeps its key and its first id when it is encrypted, fails and is requeued" {
+	local seal=(--seal key)
+	one_shard
+	bk-ledger keygen key
+	hub-sub -s worker -c 0 "${seal[@]}" orders
+	hub-pub --delay 1ms -H a=b -m delayed "${seal[@]}" orders
+	timeout 60 hub-sub -s worker -c 1 --peek -J "${seal[@]}" orders |
+	    jq -e '.id == 1 and (has("first_id") | not)'
+	for _ in 1 2; do
+		hub-sub -s worker --drain --dead-letter dead "${seal[@]}" orders -- \
+		    sh -c 'echo "$HUB_JOB_KEY $HUB_FIRST_ID" >>seen; exit 65'
+		hub-sub -s dead-letter --list -o '%K %O\n' dead >>seen
+		hub-sub --requeue all "${seal[@]}" dead
+	done
+	[ "$(cut -d ' ' -f 2 seen | xargs)" = '1 1 1 1' ]
+	keys_match 1
+}
+
+@test "a delayed job whose headers leave no space for a key id is delivered unchanged" {
+	one_shard
+	hub-sub -s worker -c 0 orders
+	hub-pub --delay 1ms -H "a=$(printf %065505d 0)" -m delayed orders
+	timeout 60 hub-sub -s worker -c 1 -o '%K %h' orders | grep -q '^orders:1\..*a=0\{20000\}'
 }
 
 @test "hub-relay --restored keeps job keys unique after a restore of the disks" {

@@ -348,6 +348,34 @@ fra old from fra" ]
 	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 news | xargs)" = 'remote new' ]
 }
 
+@test "jobs from a linked region keep their keys through a restore" {
+	local round fields
+	two_regions
+	start_region_hub ams h1 --peer "fra=$fra"
+	start_region_hub fra h1 --peer "ams=$ams"
+	in_region ams hub-sub -s x -c 0 news
+	in_region ams bk-ledger backup saved
+	for round in 1 2; do
+		if [ $round = 2 ]; then
+			stop ams-h1 KILL
+			stop ams-b KILL
+			rm -r ams ams-b
+			create_regions ams
+			in_region ams bk-ledger restore saved
+			start_region_hub ams h1 --peer "fra=$fra"
+		fi
+		in_region ams hub-pub -m local$round news
+		in_region ams hub-pub --delay 1ms -m local-delayed$round news
+		in_region fra hub-pub -m remote$round news
+		in_region fra hub-pub --delay 1ms -m remote-delayed$round news
+		in_region ams timeout 60 hub-sub -s x -c $((2 + 2 * round)) -o '%K %s %i %I\n' news >>seen
+	done
+	awk '$3 != $4 { exit 1 }' seen
+	for fields in 1 2 1,2; do
+		[ "$(cut -d ' ' -f $fields seen | sort -u | wc -l)" -eq 8 ]
+	done
+}
+
 @test "a linked region gets the new messages of a restored one whose clock went back" {
 	two_regions
 	start_region_hub ams h1 --peer "fra=$fra"

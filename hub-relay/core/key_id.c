@@ -1,0 +1,53 @@
+/* key_id.c - derives key ids, and adds them to headers. */
+#include "hub-relay/core/key_id.h"
+
+#include "base/varint.h"
+#include "wire/hedwig/hedwig_consumer.h"
+
+#include <sodium.h>
+
+/* This keeps key ids below 2^53, so that they are exact in every JSON parser. */
+#define BASES (7 * BK_HUB_KEY_ID_MIN)
+/* Two fields with tags of two bytes. */
+#define ADDED_MAX (2 * (2 + BK_VARINT_MAX))
+
+/* The hash separates the ranges of regions that have the same restore id, such as 0. */
+struct key_range
+key_range_of(enum key_source source, struct bk_bytes region,
+    uint64_t restore_id)
+{
+	uint8_t seed[crypto_shorthash_KEYBYTES] = {(uint8_t)source};
+	uint8_t hash[crypto_shorthash_BYTES];
+
+	bk_be64_put(seed + 1, restore_id);
+	(void)crypto_shorthash(hash, region.data, region.len, seed);
+	return (
+	    (struct key_range){BK_HUB_KEY_ID_MIN + bk_be64_get(hash) % BASES,
+		restore_id});
+}
+
+/* A dead letter has the key of its job. */
+static bool
+has_fixed_key(struct bk_bytes header)
+{
+	return (header.len > 0 &&
+	    (bk_hub_header_key_id(header, 0) != 0 ||
+		bk_hub_header_moves(header) != 0));
+}
+
+int
+key_id_assign(struct key_range range, uint64_t id, struct bk_hub_message *m,
+    struct bk_buf *space)
+{
+	if (has_fixed_key(m->header) ||
+	    m->header.len > BK_HUB_HEADER_MAX - ADDED_MAX)
+		return (0);
+	space->start = space->end = 0;
+	if ((m->header.len > 0 &&
+		bk_buf_put(space, m->header.data, m->header.len) == -1) ||
+	    bk_hub_header_put_first_id(space, range.base + id) == -1 ||
+	    bk_hub_header_put_first_restore_id(space, range.restore_id) == -1)
+		return (-1);
+	m->header = bk_buf_content(space);
+	return (0);
+}
