@@ -109,6 +109,12 @@ attachment_next(const struct attachment *a)
 	return (a->next);
 }
 
+struct bk_bytes
+attachment_topic(const struct attachment *a)
+{
+	return (topics_name(a->deliver->topics, a->topic));
+}
+
 int64_t
 attachment_clock(const struct attachment *a)
 {

@@ -175,6 +175,13 @@ struct attachment_source attachment_source(const struct attachment *a);
 int64_t attachment_clock(const struct attachment *a);
 /* Return the id of the first message that the attachment has not passed on. */
 uint64_t attachment_next(const struct attachment *a);
+/* Return true if the hub is searching an attachment's backlog, or will do so by itself. */
+bool attachment_is_searching(const struct attachment *a);
+struct bk_bytes attachment_topic(const struct attachment *a);
+/* Return the attachment of a group of connections after `a`, or the first if `a` is NULL.
+ * Idle subscriptions have none. */
+struct attachment *attachment_of_group(struct client *group,
+    const struct attachment *a);
 /* Return an attachment's job list, or NULL. */
 struct job_list *attachment_jobs(const struct attachment *a);
 /* Return the delivery number `count` of a job, with the results of its earlier

@@ -30,6 +30,14 @@ client_leave(struct attachment *a)
 	a->waits = false;
 }
 
+struct attachment *
+attachment_of_group(struct client *group, const struct attachment *a)
+{
+	assert(TAILQ_EMPTY(&client_streams(group)->waiting));
+	return (a != NULL ? TAILQ_NEXT(a, on_client) :
+			    TAILQ_FIRST(&client_streams(group)->served));
+}
+
 uint32_t
 attachment_client_id(const struct attachment *a)
 {

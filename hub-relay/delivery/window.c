@@ -60,6 +60,18 @@ window_open(const struct attachment *a)
 	return (!client_stalled(a->client));
 }
 
+bool
+attachment_is_searching(const struct attachment *a)
+{
+	if (a->state == ATTACHMENT_LIVE || a->state == ATTACHMENT_EVICTED ||
+	    a->next > topics_at(a->deliver->topics, a->topic)->last)
+		return (false);
+	/* Unlike in window_open(), the limit on unstored positions does not count,
+	 * because the hub lifts it by itself. */
+	return (!a->paused && !a->is_halted && window_capacity(a, 1) > 0 &&
+	    !client_stalled(a->client));
+}
+
 uint64_t
 deliver_search_position(const struct deliver *d, uint32_t topic,
     uint32_t subscriber)
@@ -67,15 +79,7 @@ deliver_search_position(const struct deliver *d, uint32_t topic,
 	const struct attachment *a =
 	    attachment_table_find(d, topic, subscriber, NULL);
 
-	if (a == NULL || a->state == ATTACHMENT_LIVE ||
-	    a->next > topics_at(d->topics, topic)->last)
-		return (0);
-	/* Unlike in window_open(), the limit on unstored positions does not count,
-	 * because the hub lifts it by itself. */
-	if (a->paused || a->is_halted || window_capacity(a, 1) == 0 ||
-	    client_stalled(a->client))
-		return (0);
-	return (a->next);
+	return (a != NULL && attachment_is_searching(a) ? a->next : 0);
 }
 
 size_t

@@ -1,8 +1,9 @@
 /*
  * assign.c - assigns the jobs of shared subscriptions to workers.
  *
- * Workers take turns, and so do the queues of a worker, so that no topic starves. A job
- * with a stub (see load.c) is assigned at once, and sent when its message has been fetched.
+ * Workers take turns. So do the queues of a worker, so that no topic starves, unless the
+ * worker has an order of topics. A job with a stub (see load.c) is assigned at once, and
+ * sent when its message has been fetched.
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
@@ -39,6 +40,8 @@ hold_new(struct queue *q, struct job *j, size_t size, struct worker *w,
 	assert(j->load == NULL && w->load.count < w->credit);
 	j->size = (uint32_t)size;
 	queue_hold(q, j, w, now_ms);
+	if (w->priority != NULL)
+		priority_note_job(w->priority, q->attachment);
 }
 
 /* Send a worker the job that it holds. */
@@ -220,6 +223,62 @@ assign(struct queue *q, struct worker *w, int64_t now_ms)
 	return (c.job != NULL);
 }
 
+/* The most urgent job for a worker that has an order of topics. */
+struct urgency {
+	/* The job's rank. While the worker prefers the fewest tries, they are the high half. */
+	uint64_t key;
+	struct queue *queue; /* NULL if the job is still being loaded */
+};
+
+/* Replace *best if an attachment has a more urgent job for a worker. */
+static void
+compare_urgency(struct urgency *best, struct attachment *a, struct worker *w)
+{
+	const uint32_t rank = priority_rank(w->priority, a);
+	struct queue *q;
+
+	if (rank >= best->key)
+		return;
+	if ((q = attachment_queue(a)) != NULL) {
+		const struct candidate c = choose(q, w, attachment_clock(a));
+		const uint64_t tries =
+		    w->choice.fewest_tries ? tries_of(&c) : 0;
+
+		if (c.job != NULL && (tries << 32 | rank) < best->key)
+			*best = (struct urgency){tries << 32 | rank, q};
+		queue_refill(q);
+	}
+	if (rank < best->key && priority_awaits(w, a, rank))
+		*best = (struct urgency){rank, NULL};
+}
+
+/* Return the most urgent job whose key is below `limit`, or else that limit. */
+static struct urgency
+most_urgent(struct worker *w, uint64_t limit)
+{
+	struct urgency best = {limit, NULL};
+
+	for (size_t i = 0; i < w->npools; i++)
+		for (struct attachment *a = NULL;
+		     (a = attachment_of_group(w->pools[i]->client, a)) != NULL;)
+			compare_urgency(&best, a, w);
+	return (best);
+}
+
+/* Return true if a worker must not take a job of `q` now, because it has a more urgent one.
+ * In either case, serve_in_order() then decides what follows. */
+static bool
+is_outranked(struct queue *q, struct worker *w)
+{
+	uint32_t rank;
+
+	if (w->priority == NULL || !worker_can_accept(w))
+		return (false);
+	priority_wake(w->priority);
+	rank = priority_rank(w->priority, q->attachment);
+	return (most_urgent(w, rank).key < rank);
+}
+
 static struct worker *
 next_worker(struct pool *p)
 {
@@ -232,8 +291,12 @@ queue_offer(struct queue *q)
 {
 	int64_t now_ms = attachment_clock(q->attachment);
 
-	for (size_t idle = 0; idle < q->pool->group.n;)
-		idle = assign(q, next_worker(q->pool), now_ms) ? 0 : idle + 1;
+	for (size_t idle = 0; idle < q->pool->group.n;) {
+		struct worker *w = next_worker(q->pool);
+
+		idle =
+		    !is_outranked(q, w) && assign(q, w, now_ms) ? 0 : idle + 1;
+	}
 	queue_refill(q);
 }
 
@@ -247,7 +310,7 @@ queue_offer_fresh(struct queue *q, struct job *j, struct bk_bytes body)
 		struct worker *w = next_worker(q->pool);
 
 		if (worker_can_accept(w) &&
-		    bk_hub_choice_allows(w->choice, 0)) {
+		    bk_hub_choice_allows(w->choice, 0) && !is_outranked(q, w)) {
 			hold_new(q, j, body.len, w,
 			    attachment_clock(q->attachment));
 			send_job(q, j, body, w);
@@ -323,11 +386,51 @@ queues_serve(struct pool *p, struct worker *w)
 	return (false);
 }
 
+/* A worker with several hubs waits for this report before it starts a less urgent job. */
+static void
+report_next_rank(struct worker *w)
+{
+	const struct priority *p = w->priority;
+
+	if (worker_can_accept(w) && (p->owes_answer || !p->is_known_empty))
+		priority_report(w, BK_HUB_RANK_LAST);
+	else if (p->owes_answer)
+		priority_report(w,
+		    (uint32_t)most_urgent(w, BK_HUB_RANK_LAST - 1).key);
+}
+
+/* Assign a worker the jobs of its most urgent topics. */
+static void
+serve_in_order(struct worker *w)
+{
+	while (worker_can_accept(w)) {
+		const struct urgency u = most_urgent(w, UINT64_MAX);
+		bool assigned;
+
+		if (u.key == UINT64_MAX)
+			break;
+		assigned = u.queue != NULL &&
+		    assign(u.queue, w, attachment_clock(u.queue->attachment));
+		if (u.queue != NULL)
+			queue_refill(u.queue);
+		if (!assigned) {
+			priority_wait(w->priority, (uint32_t)u.key);
+			return;
+		}
+	}
+	w->priority->wait_end = 0;
+	report_next_rank(w);
+}
+
 void
 worker_resume(struct client *c)
 {
 	struct worker *w = worker_of(c);
 
+	if (w != NULL && w->priority != NULL) {
+		serve_in_order(w);
+		return;
+	}
 	if (w != NULL && w->choice.fewest_tries) {
 		while (queues_serve_fewest(w))
 			continue;

@@ -13,20 +13,29 @@
 #define PATIENCE_MS 10000
 
 uint64_t
+queue_unstored_ends(const struct queue *q)
+{
+	const struct job_list *l = q->jobs;
+	uint64_t taken = l->unlogged_ends;
+
+	if (log_stored(q->source.log) < l->ends_ticket)
+		taken += l->logged_ends;
+	return (taken);
+}
+
+uint64_t
 queue_last_place(const struct queue *q)
 {
-	struct job_list *l = q->jobs;
-	uint64_t taken = l->unlogged_ends;
+	uint64_t taken;
 
 	if (q->is_paused)
 		return (0);
 	if (q->per_topic == 0)
 		return (UINT64_MAX);
-	if (log_stored(q->source.log) < l->ends_ticket)
-		taken += l->logged_ends;
+	taken = queue_unstored_ends(q);
 	if (taken >= q->per_topic)
 		return (0);
-	return (jobs_oldest_end(l, (size_t)(q->per_topic - taken)));
+	return (jobs_oldest_end(q->jobs, (size_t)(q->per_topic - taken)));
 }
 
 bool

@@ -215,6 +215,7 @@ worker_closed(struct client *c, bool may_return)
 	}
 	assert(w->load.count == 0 && w->load.bytes == 0);
 	client_streams(c)->worker = NULL;
+	priority_free(w->priority);
 	free(w->pools);
 	free(w);
 }
@@ -235,6 +236,26 @@ worker_set_choice(struct client *c, struct bk_hub_choice choice)
 		w->choice = choice;
 }
 
+static void
+on_priority_timer(void *client)
+{
+	worker_resume(client);
+}
+
+void
+worker_set_order(struct client *c, struct bk_env *env, struct bk_bytes order)
+{
+	struct worker *w;
+
+	if (!bk_hub_order_is_valid(order))
+		client_end(c, "malformed order of topics");
+	else if ((w = worker_open(c)) == NULL ||
+	    (w->priority == NULL &&
+		(w->priority = priority_new(env, order, on_priority_timer,
+		     c)) == NULL))
+		client_end(c, "out of memory");
+}
+
 void
 worker_set_credit(struct client *c, uint64_t credit)
 {
@@ -242,5 +263,7 @@ worker_set_credit(struct client *c, uint64_t credit)
 
 	if (w != NULL)
 		w->credit = (uint32_t)MIN(credit, UINT32_MAX);
+	if (w != NULL && w->priority != NULL)
+		w->priority->owes_answer = credit > 0;
 	worker_resume(c);
 }

@@ -38,6 +38,9 @@ uint32_t worker_id(struct client *c);
 struct client *worker_holding(const struct job *j);
 /* Set which jobs a worker wants. Call worker_set_credit() afterwards. */
 void worker_set_choice(struct client *c, struct bk_hub_choice choice);
+/* Set a worker's order of topics, unless it has one. An invalid order ends the connection. */
+void worker_set_order(struct client *c, struct bk_env *env,
+    struct bk_bytes order);
 /* Limit the unfinished jobs of a worker, from all subscriptions together. */
 void worker_set_credit(struct client *c, uint64_t credit);
 /* Assign waiting jobs to a connection while it can accept them. */

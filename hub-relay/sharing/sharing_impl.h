@@ -4,6 +4,7 @@
  * A file calls only the files above it:
  *   choice.c  decides which jobs a worker may have
  *   load.c    decides which jobs are in memory
+ *   priority.c decides whether a worker waits for an urgent job
  *   assign.c  assigns jobs to workers
  *   queue.c   the queue of one subscription
  *   pool.c    workers, and the sets of workers that share subscriptions
@@ -14,6 +15,22 @@
 
 #include "hub-relay/index/lookup.h"
 #include "hub-relay/sharing/sharing.h"
+#include "wire/hedwig/hedwig_priority.h"
+
+/* The state of a worker that has an order of topics. */
+struct priority {
+	struct bk_buf order;
+	struct bk_env *env;
+	struct bk_timer *timer; /* calls worker_resume() */
+	/* When the worker stops waiting for a job that is being loaded, or 0. */
+	int64_t wait_end;
+	/* The ranks for which such a wait has timed out. */
+	bool is_stuck[BK_HUB_RANK_LAST + 1];
+	bool
+	    is_known_empty; /* The worker knows that the hub has no job for it. */
+	bool
+	    owes_answer; /* A heartbeat has granted credit, and has had no answer. */
+};
 
 /* A connection that consumes shared subscriptions. */
 struct worker {
@@ -24,6 +41,7 @@ struct worker {
 	    serial; /* the order in which the workers first joined a pool */
 	struct job_load load;
 	struct bk_hub_choice choice;
+	struct priority *priority; /* NULL if its topics take turns */
 	uint32_t failures; /* tries that have failed since the last success */
 	int64_t active_ms; /* when the worker last joined or took a job */
 	struct pool **pools;
@@ -82,6 +100,7 @@ struct queue {
 	/* These two are copies of the subscription's preferences. */
 	uint32_t per_topic;
 	bool is_paused;
+	uint32_t finisher; /* the id of the worker that last finished a job */
 	/* The loaded jobs: those that came from the attachment, and those that
 	 * were read again after they came back from a worker. */
 	struct messages fresh, again;
@@ -138,6 +157,15 @@ pool_of(const struct attachment *a)
 	return ((struct pool *)client_group(attachment_client(a)));
 }
 
+/* Return an attachment's queue, or NULL. */
+static inline struct queue *
+attachment_queue(const struct attachment *a)
+{
+	const struct job_list *l = attachment_jobs(a);
+
+	return (l != NULL ? l->queue : NULL);
+}
+
 /* Return true if a job has no consumer, and can be loaded once it is due. */
 static inline bool
 job_is_waiting(const struct job *j)
@@ -148,6 +176,8 @@ job_is_waiting(const struct job *j)
 
 /* choice.c */
 
+/* Return how many jobs are finished, but would come back after a crash. */
+uint64_t queue_unstored_ends(const struct queue *q);
 /* Return the highest id that a queue may assign now, or 0. With a limit per topic, only
  * that many of the oldest jobs have a place. A finished job keeps its place until its end
  * is stored, so a crash never repeats it after its successor has started. */
@@ -186,6 +216,25 @@ void queue_on_lookup(struct lookup *l, enum bk_status status);
 /* End a queue's turn. Reading resumes only once a list is half empty, because
  * each read from the log may need an index lookup. */
 void queue_refill(struct queue *q);
+
+/* priority.c */
+
+/* Copy an order of topics. The timer calls resume(arg). Return NULL when out of memory. */
+struct priority *priority_new(struct bk_env *env, struct bk_bytes order,
+    void (*resume)(void *arg), void *arg);
+void priority_free(struct priority *p);
+uint32_t priority_rank(const struct priority *p, const struct attachment *a);
+/* Resume the worker in the next loop iteration. */
+void priority_wake(struct priority *p);
+/* Return true if a worker should wait for a job that an attachment of this rank is loading. */
+bool priority_awaits(struct worker *w, const struct attachment *a,
+    uint32_t rank);
+/* Record that the worker waits for a job of this rank, and resume it soon. */
+void priority_wait(struct priority *p, uint32_t rank);
+/* Record that the worker has got a job of an attachment. */
+void priority_note_job(struct priority *p, const struct attachment *a);
+/* Tell a worker that the hub has no job above this rank; see bk_hub_response.next_rank. */
+void priority_report(struct worker *w, uint32_t rank);
 
 /* assign.c */
 

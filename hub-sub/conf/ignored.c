@@ -42,8 +42,8 @@ warn_for_reading(const struct options *o)
 	if (o->count != 0)
 		return;
 	bk_opt_warn_ignored((const char *[]){"drain", "idle-exit", "max-tries",
-				"rate", "retry-delay", "retry-for", "timeout",
-				NULL},
+				"priority", "rate", "retry-delay", "retry-for",
+				"timeout", NULL},
 	    "with -c 0");
 	if (o->npatterns > 0 && o->mode == BK_HUB_ATTACH)
 		bk_opt_warn_ignored((const char *[]){"bound", "where", NULL},

@@ -15,6 +15,7 @@
 #include "hub-sub/conf/steer_options.h"
 #include "hub-sub/conf/where.h"
 #include "wire/hedwig/hedwig_jobs.h"
+#include "wire/hedwig/hedwig_priority.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -35,7 +36,7 @@ static struct {
 	struct bk_opt_list where, match, run_now, skip, requeue;
 	const char *subscriber, *list, *seek, *from, *ack, *dead_letter, *wait,
 	    *hub, *keyring_file, *since, *retry_delay, *number, *rate, *pause;
-	bool shared, drain;
+	bool shared, priority, drain;
 	bool create, attach, force, raw, once, in_order, no_keep_dead;
 	bool peek, lag, unsubscribe, yes, lists, resume;
 	int64_t count, window, bound, jobs, timeout, max_tries, retry_for,
@@ -47,6 +48,8 @@ static struct bk_opt table[] = {
 	.help = "create or resume the durable subscription NAME"},
     {0, "shared", BK_OPT_FLAG, .value = &given.shared,
 	.help = "divide the subscription's messages among workers"},
+    {0, "priority", BK_OPT_FLAG, BK_OPT_HIDDEN, &given.priority,
+	.help = "with --shared, take jobs from earlier topics first"},
     {'c', "count", BK_OPT_INT, .value = &given.count, .arg = "N",
 	.help = "stop after N messages", .min = 0, .max = INT64_MAX},
     {0, "drain", BK_OPT_FLAG, .value = &given.drain,
@@ -545,6 +548,29 @@ parse_shared(struct options *o)
 }
 
 static void
+parse_priority(struct options *o)
+{
+	const char *why;
+
+	if (!given.priority)
+		return;
+	if (o->task != TASK_READ)
+		bk_usage("--priority cannot be combined with --peek, --lag or "
+			 "--unsubscribe");
+	if (!given.shared)
+		bk_usage("--priority needs --shared");
+	if (o->npatterns > 0 || o->list != NULL)
+		bk_usage(
+		    "--priority cannot be combined with --match or --topics; "
+		    "give the topics as operands, the most urgent first");
+	for (size_t i = 0; i < o->ntopics; i++)
+		if ((why = bk_hub_order_add(&o->order,
+			 bk_text_bytes(o->topics[i]))) != NULL)
+			bk_usage("option --priority: %s: %s", o->topics[i],
+			    why);
+}
+
+static void
 parse_printer(struct options *o)
 {
 	const struct bk_framing_opts *f = &given.print.framing;
@@ -641,6 +667,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_prefs(o);
 	parse_per_topic(o);
 	parse_shared(o);
+	parse_priority(o);
 	parse_printer(o);
 	o->wait = given.wait != NULL;
 	o->wait_for = bk_opt_wait(given.wait);
@@ -671,6 +698,7 @@ options_fini(struct options *o)
 	bk_printer_fini(&o->printer);
 	bk_buf_fini(&o->where);
 	bk_buf_fini(&o->ids);
+	bk_buf_fini(&o->order);
 	bk_buf_fini(&o->view);
 	bk_buf_fini(&o->own_command);
 }

@@ -54,6 +54,8 @@ struct options {
 	bool force;
 	bool yes;
 	bool shared;
+	struct bk_buf
+	    order; /* the topics of --priority; see hedwig_priority.h */
 	bool drain;
 	bool hints; /* true if standard error is a terminal; see hint.c */
 	/* True if --shared adapts the limit on unacknowledged messages to the

@@ -157,6 +157,9 @@ reason(const struct session *s, enum bk_status status)
 	case BK_EFENCED:
 		return ("another process took over the subscription");
 	case BK_EBADVERSION:
+		if (s->o->shared && bk_buf_len(&s->o->order) > 0)
+			return (
+			    "the hub does not support --priority; use hub-relay 0.9.0 or later");
 		if (s->o->prefs.has_per_topic)
 			return (
 			    "the hub does not support --per-topic, or --in-order with --shared; use hub-relay");

@@ -186,7 +186,10 @@ worker_start(struct session *s)
 	    s->o->command != NULL ? (uint32_t)s->o->jobs : s->o->prefs.window;
 	s->worker = w;
 	s->holder = bk_holder_new(s->hubs->loop, s->hubs->hub, &ops, w);
-	return (s->holder != NULL ? 0 : -1);
+	if (s->holder == NULL)
+		return (-1);
+	bk_holder_set_order(s->holder, bk_buf_content(&s->o->order));
+	return (0);
 }
 
 void

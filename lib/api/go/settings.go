@@ -67,6 +67,9 @@ type WorkOptions struct {
 	// NoKeepDead leaves dead letters to the subscribers of their topic, such as another worker,
 	// instead of also keeping them for the subscription dead-letter. It needs DeadLetter.
 	NoKeepDead bool
+	// Priority lists more topics to work on, the most urgent first. The worker's own topic
+	// comes last, unless the list includes it. Priority excludes the flag Pattern.
+	Priority []string
 }
 
 func (o *WorkOptions) concurrency() int {
@@ -91,6 +94,17 @@ func quote(value string) string {
 	return `"` + value + `"`
 }
 
+// checkQuotable refuses the value of a field of WorkOptions if quote cannot protect it.
+func checkQuotable(field, value string) error {
+	switch {
+	case strings.ContainsAny(value, "\r\n"):
+		return invalid("WorkOptions." + field + " contains a line break")
+	case strings.ContainsAny(value, doubleQuotes) && strings.ContainsAny(value, singleQuotes):
+		return invalid("WorkOptions." + field + " contains both single and double quotes")
+	}
+	return nil
+}
+
 // check finds the mistakes that libbk could not see in the settings.
 func (o *WorkOptions) check() error {
 	switch {
@@ -100,12 +114,13 @@ func (o *WorkOptions) check() error {
 		return invalid("WorkOptions.Window is less than Concurrency")
 	case o.MaxRetryDelay != 0 && o.RetryDelay == 0:
 		return invalid("WorkOptions.MaxRetryDelay needs RetryDelay")
-	case strings.ContainsAny(o.DeadLetter, "\r\n"):
-		return invalid("WorkOptions.DeadLetter contains a line break")
-	case strings.ContainsAny(o.DeadLetter, doubleQuotes) && strings.ContainsAny(o.DeadLetter, singleQuotes):
-		return invalid("WorkOptions.DeadLetter contains both single and double quotes")
 	}
-	return nil
+	for _, topic := range o.Priority {
+		if err := checkQuotable("Priority", topic); err != nil {
+			return err
+		}
+	}
+	return checkQuotable("DeadLetter", o.DeadLetter)
 }
 
 func (o *WorkOptions) settings() string {
@@ -127,6 +142,9 @@ func (o *WorkOptions) settings() string {
 	}
 	if o.PerTopic != 0 {
 		add("per-topic %d", o.PerTopic)
+	}
+	for _, topic := range o.Priority {
+		add("priority %s", quote(topic))
 	}
 	if o.RetryFor != 0 {
 		add("retry-for %dms", milliseconds(o.RetryFor))

@@ -37,6 +37,21 @@ struct texts {
 /* The tables of the options that a function accepts. Any of them may be NULL. */
 #define TABLES 3
 
+/* A line such as "priority urgent bulk" would otherwise name a single topic. */
+static int
+set_value(struct bk_opt *o, const struct bk_config_line *line, const char **why)
+{
+	if (o->kind == BK_OPT_LIST && line->value != NULL &&
+	    strpbrk(line->value, " \t,") != NULL &&
+	    strcmp(line->literal + strspn(line->literal, "=: \t"),
+		line->value) == 0) {
+		*why =
+		    "give one value per line, and quote a value that has a blank or a comma";
+		return (-1);
+	}
+	return (bk_config_set(o, line, BK_FROM_LINE, why));
+}
+
 static int
 set_option(void *arg, const struct bk_config_line *line, const char **why)
 {
@@ -46,8 +61,7 @@ set_option(void *arg, const struct bk_config_line *line, const char **why)
 		for (struct bk_opt *o = tables[i]; o != NULL && o->name != NULL;
 		     o++)
 			if (bk_text_same_name(o->name, line->name))
-				return (
-				    bk_config_set(o, line, BK_FROM_LINE, why));
+				return (set_value(o, line, why));
 	*why = "this function has no such setting; see libbk(3)";
 	return (-1);
 }

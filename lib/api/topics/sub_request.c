@@ -228,9 +228,9 @@ bk_api_consumer_start(struct bk_api_call *call, struct bk_hubs *hubs,
 	result = run(call, &o);
 	if (o.sum > 0)
 		bk_log(BK_LOG_WARNING,
-		    "%s: the setting since may miss messages that are no longer retained; "
+		    "%.*s: the setting since may miss messages that are no longer retained; "
 		    "a retention rule keeps more",
-		    call->name);
+		    (int)name->topic.len, (const char *)name->topic.data);
 	return (result);
 }
 

@@ -25,6 +25,7 @@ struct bk_job_source {
 	struct bk_worker *worker;
 	struct bk_hub_sub *sub;   /* NULL once the subscription has ended. */
 	unsigned references;      /* The holder counts them. */
+	uint32_t rank;            /* See hedwig_priority.h. */
 	struct bk_id_set skipped; /* The jobs that an operator has finished. */
 	/* The jobs that have exceeded their time limit in this attachment. */
 	struct bk_id_set overdue;
@@ -89,7 +90,9 @@ struct bk_worker {
 	uint64_t rounds;
 	int64_t untaken_max; /* How long a job stays on offer. */
 	uint32_t batch;      /* How many jobs were last offered together. */
-	bool is_requested;   /* A round is posted or running. */
+	bool
+	    is_unsorted; /* The first job on offer may not be the most urgent. */
+	bool is_requested; /* A round is posted or running. */
 	bool is_ticking; /* A round will follow soon, even without a request. */
 	/* No job may be taken until the retry rule has seen the latest failure. */
 	bool has_failure;
@@ -107,6 +110,8 @@ struct bk_worker {
 	char name[BK_TOPIC_MAX + 1], subscriber_name[BK_SUBSCRIBER_MAX + 1];
 	char dead_letter_topic[BK_TOPIC_MAX + 1];
 	const char *pattern; /* `name`, if that is a pattern. */
+	struct bk_buf
+	    order; /* The topics of the setting "priority", and `name`. */
 
 	struct bk_hubs *hubs;
 	struct bk_api_outage outage;

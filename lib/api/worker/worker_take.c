@@ -28,7 +28,7 @@ post_round(struct bk_worker *w)
 	(void)pthread_mutex_unlock(&w->c->lock);
 }
 
-/* The callers of the next six functions hold the worker's lock. */
+/* The callers of the next seven functions hold the worker's lock. */
 
 /* Return true if the latest change cannot wait for the next tick. Answers wait until they
  * outnumber the remaining jobs, so that new jobs arrive in time and in batches. */
@@ -98,6 +98,25 @@ await_round(struct bk_worker *w)
 		(void)pthread_cond_wait(&w->round_ended, &w->lock);
 }
 
+/* Return the most urgent job on offer, or NULL. The list itself must stay sorted by age. */
+static struct bk_api_job *
+next_offer(struct bk_worker *w)
+{
+	struct bk_api_job *best = TAILQ_FIRST(&w->offered.jobs), *j;
+	uint32_t previous = 0;
+
+	if (!w->is_unsorted)
+		return (best);
+	w->is_unsorted = false;
+	TAILQ_FOREACH(j, &w->offered.jobs, link) {
+		w->is_unsorted |= j->source->rank < previous;
+		previous = j->source->rank;
+		if (j->source->rank < best->source->rank)
+			best = j;
+	}
+	return (best);
+}
+
 /* Start up to `max` tries, and return their number, which is 0 if out of memory. */
 static size_t
 start_tries(struct bk_worker *w, const struct bk_job **jobs, size_t max)
@@ -108,7 +127,7 @@ start_tries(struct bk_worker *w, const struct bk_job **jobs, size_t max)
 	bool is_risky = false;
 	size_t n = 0;
 
-	while (n < max && (j = TAILQ_FIRST(&w->offered.jobs)) != NULL &&
+	while (n < max && (j = next_offer(w)) != NULL &&
 	    (slot = bk_hub_table_add(&w->receipts,
 		 hash_of(w->last_receipt + 1))) != NULL) {
 		slot->item = j;

@@ -53,7 +53,10 @@ offer(struct bk_job_base *job)
 {
 	struct bk_api_job *j = (struct bk_api_job *)job;
 	struct bk_worker *w = j->source->worker;
+	const struct bk_api_job *last =
+	    TAILQ_LAST(&w->offered.jobs, bk_job_queue);
 
+	w->is_unsorted |= last != NULL && j->source->rank < last->source->rank;
 	if (!j->was_offered)
 		j->since = w->round_time;
 	j->was_offered = true;

@@ -66,7 +66,9 @@ struct bk_subscriber_driver {
 
 struct bk_subscriber_params {
 	struct bk_sub_name name; /* The names are copied. */
-	bool is_shared;          /* The hub client has BK_ROLE_WORKER. */
+	/* These topics replace name.topic, unless the list is empty; see hedwig_priority.h. */
+	struct bk_bytes order;
+	bool is_shared; /* The hub client has BK_ROLE_WORKER. */
 	bool force;
 	uint32_t window;    /* It replaces the stored one; 0 means no limit. */
 	bool has_per_topic; /* These two are as in bk_hub_prefs. */

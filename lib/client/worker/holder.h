@@ -8,6 +8,9 @@
  * That hub is suspended until the owner has capacity again. Suspended hubs are resumed in
  * turn, so that none starves.
  *
+ * With an order of topics, the hubs do not take turns. The owner gets the most urgent
+ * queued message, and only once no other hub may be about to assign a more urgent one.
+ *
  * A `topic` is the owner's object for one subscription.
  */
 #ifndef BK_HOLDER_H
@@ -43,6 +46,8 @@ struct bk_holder *bk_holder_new(struct bk_loop *loop, struct bk_hub *hub,
     const struct bk_holder_ops *ops, void *owner);
 /* Free a holder, which may be NULL, before its topics. */
 void bk_holder_free(struct bk_holder *h);
+/* Prefer the topics that come first in `order`, which may be empty; see bk_hub_set_order(). */
+void bk_holder_set_order(struct bk_holder *h, struct bk_bytes order);
 /* Apply the limits, either now or at the end of this loop iteration. */
 void bk_holder_update(struct bk_holder *h);
 void bk_holder_wake(struct bk_holder *h);

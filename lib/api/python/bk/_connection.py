@@ -180,8 +180,9 @@ class Connection(Handle):
 
         Worker.run() runs up to `concurrency` handlers at once. The worker holds up to
         `window` jobs, by default as many. Besides those of subscribe(), the settings
-        are retry_for, max_tries, dead_letter, no_keep_dead, retry_delay, time_limit and
-        per_topic.
+        are retry_for, max_tries, dead_letter, no_keep_dead, retry_delay, time_limit,
+        per_topic and priority. The last is a list of topics, the most urgent first, which
+        precede `topic` unless they include it.
         """
         window = concurrency if window is None else window
         if not 1 <= index(concurrency) <= index(window):

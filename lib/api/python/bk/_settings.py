@@ -9,12 +9,13 @@ from ._library import encode
 
 Duration = float | timedelta  # A number means seconds.
 Setting = (str | int | Duration | datetime | os.PathLike[str]
-           | tuple[Duration, Duration] | None)
+           | tuple[Duration, Duration] | list[str] | tuple[str, ...] | None)
 
 SECONDS_MAX = 1e15
 # None omits these settings. It must not omit "seal", for example, without an error.
-OPTIONAL = {"dead-letter", "last", "max-tries", "per-topic", "retry-delay", "retry-for",
-            "seek", "since", "window"}
+OPTIONAL = {"dead-letter", "last", "max-tries", "per-topic", "priority", "retry-delay",
+            "retry-for", "seek", "since", "window"}
+TOPICS = {"dead-letter", "priority"}
 DURATIONS = {"retry-delay", "retry-for", "time-limit"}
 # The characters that end a value in double quotes, and in single quotes.
 QUOTES = ('"\u201c\u201d\u201e', "'\u2018\u2019\u201a")
@@ -55,18 +56,29 @@ def format_value(name: str, value: Setting) -> str:
     if isinstance(value, timedelta) or (
             isinstance(value, int | float) and name in DURATIONS):
         return f"{duration_ms(name, value)}ms"
-    if name == "dead-letter":
+    if name in TOPICS:
         if not isinstance(value, str):
             raise TypeError(f"{name} must be the name of a topic, not {value!r}")
         return quote(name, value)
     return f"{value}"
 
 
+def values_of(name: str, value: Setting) -> list[Setting]:
+    """Return the values of a setting, each of which needs its own line."""
+    if value is None and name in OPTIONAL:
+        return []
+    if name != "priority":
+        return [value]
+    if not isinstance(value, list | tuple):
+        raise TypeError(f"{name} must be a list of topics, not {value!r}")
+    return list(value)
+
+
 def encode_settings(settings: dict[str, Setting]) -> bytes:
     """Convert keyword arguments, such as ack_quorum=2, to lines of settings."""
     pairs = ((name.replace("_", "-"), value) for name, value in settings.items())
-    lines = [f"{name} {format_value(name, value)}" for name, value in pairs
-             if value is not None or name not in OPTIONAL]
+    lines = [f"{name} {format_value(name, item)}" for name, value in pairs
+             for item in values_of(name, value)]
     if any("\n" in line for line in lines):
         raise InvalidError("a setting contains a line break")
     return encode("\n".join(lines))

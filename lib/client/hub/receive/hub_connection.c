@@ -109,8 +109,11 @@ dispatch(void *arg, struct bk_bytes payload)
 	if (r.forbidden && bk_conn_end_if_outdated(link->dialer.conn))
 		return (true);
 	link->responded = true;
+	link->priority.is_silent = false;
 	if (r.standby == BK_STANDBY_RETRY)
 		bk_hub_standby_retry(link->hub);
+	else if (r.next_rank != 0)
+		bk_hub_priority_reported(link, r.next_rank - 1);
 	else if (r.has_message && r.run.data == NULL &&
 	    (link->hub->consumer.role & BK_ROLE_WORKER) != 0)
 		bk_hub_deliver_shared(link, &r);

@@ -37,6 +37,10 @@ heartbeat(struct bk_hub_link *link)
 
 	if (link->state != BK_LINK_IS_UP || !bk_hub_link_has_features(link))
 		return;
+	if (bk_hub_priority_withholds_credit(link, now))
+		r.credit_messages = credit = 0;
+	if (link->beat_at == 0)
+		r.order = link->hub->priority.order;
 	if (link->beat_at == 0 && link->hub->name[0] != '\0')
 		r.relay = bk_text_bytes(link->hub->name);
 	if (bk_hub_heartbeat_lapsed(link)) {
@@ -46,6 +50,8 @@ heartbeat(struct bk_hub_link *link)
 		       now - link->beat_at >=
 			   BK_HUB_HEARTBEAT_INTERVAL * BK_SECOND) &&
 	    bk_hub_request_encode(&r, bk_hub_link_out(link)) == 0) {
+		if (credit > (link->beat_at != 0 ? link->beat_credit : 0))
+			bk_hub_priority_await(link);
 		link->beat_at = now;
 		link->beat_credit = credit;
 		link->beat_choice = r.choice;
