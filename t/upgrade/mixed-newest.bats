@@ -310,3 +310,17 @@ old_times_are_exact() {
 	old start_hub hub -E 2 -W 2 -A 2
 	old hub-sub -s early --drain news | cmp - <(seq 100)
 }
+
+@test "--priority exits 76 with an old hub, and shares a new one with an old worker" {
+	start_bookies 3
+	old start_hub hub
+	hub-sub -s x -c 0 urgent bulk
+	seq 3 | hub-pub bulk
+	run -76 timeout 60 hub-sub -s x --shared --priority urgent bulk -- touch ran
+	[[ $output = *'the hub does not support --priority'* && ! -e ran ]]
+	stop hub
+	start_hub hub
+	old start worker hub-sub -s x --shared urgent bulk -- sh -c 'touch ran; exec sleep 600'
+	wait_until 60 test -e ran
+	[ "$(timeout 60 hub-sub -s x --shared --priority -c 2 urgent bulk | xargs)" = '2 3' ]
+}

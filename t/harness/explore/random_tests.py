@@ -78,6 +78,7 @@ def all_tests(build: str) -> list[Test]:
         Test("backup", seed_after("t/random/backup/run")),
         Test("queues", seed_after("t/random/queues/run")),
         Test("ordered", seed_after("t/random/queues/run", "--order")),
+        Test("priorities", seed_after("t/random/queues/run", "--priority")),
         Test("workers", seed_after("t/random/queues/run", "--workers"), is_linked=True),
         Test("gates", lambda seed: ["t/random/operator/run", "--gates", str(seed), "5"],
              is_linked=True),
