@@ -142,5 +142,5 @@ owns() {
 @test "bk and bk.aio take urgent jobs first, and refuse a list that makes no sense" {
 	minimal_region
 	PYTHONPATH=$top/lib/api/python LD_LIBRARY_PATH=$build/lib \
-	    timeout 120 python3 -B "$top/t/system/libbk/bindings/priorities.py"
+	    timeout 120 python3 -B "$top/t/system/libbk/bindings/urgent_jobs.py"
 }

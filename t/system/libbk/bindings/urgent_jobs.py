@@ -1,4 +1,4 @@
-"""Checks the setting priority. t/system/hub-sub/jobs/priority.bats provides the cluster."""
+"""Checks the setting priority, in the cluster of t/system/hub-sub/jobs/priority.bats."""
 
 import asyncio
 
@@ -22,7 +22,7 @@ with connection.work("bulk", "blocking", priority=ORDER[:2], seek="start") as wo
             assert job.topic == topic, (job.topic, topic)
 
 
-async def work_with_aio():
+async def work_with_aio() -> None:
     async with await bk.aio.connect() as c, await c.work(
             "normal", "aio", priority=tuple(ORDER), window=4, seek="start") as worker:
         for topic in EXPECTED:
