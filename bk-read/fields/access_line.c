@@ -8,6 +8,8 @@
 #include "bk-read/fields/access_line.h"
 
 #include "base/text/prefix.h"
+#include "bk-read/fields/address.h"
+#include "bk-read/fields/priority.h"
 #include "bk-read/fields/span.h"
 #include "format/json_scan.h"
 #include "format/time/time_syntax.h"
@@ -45,24 +47,6 @@ is_dash(struct bk_bytes word)
 	return (word.len == 1 && *word.data == '-');
 }
 
-bool
-access_is_address(struct bk_bytes word)
-{
-	size_t dots = 0, colons = 0;
-
-	for (size_t i = 0; i < word.len && word.data[i] != '%'; i++) {
-		uint8_t c = word.data[i];
-
-		dots += c == '.';
-		colons += c == ':';
-		if (!isxdigit(c) && strchr(".:,[]()\"", c) == NULL)
-			return (false);
-	}
-	/* A time of day has two colons, but not in a row. */
-	return (dots >= 3 || colons >= 7 ||
-	    (colons >= 2 && bk_contains(word, "::")));
-}
-
 /* Returns the first address of the list that ends with `word`, without the quotes or
  * parentheses around the list. */
 static struct bk_bytes
@@ -70,10 +54,10 @@ first_client(const uint8_t *start, struct bk_bytes word)
 {
 	const uint8_t *comma;
 
-	for (struct bk_bytes before;
+	for (struct bk_bytes before; word.data - start > 1 &&
+	     word.data[-2] == ',' &&
 	     (before = previous_word(start, word)).len > 0 &&
-	     before.data[before.len - 1] == ',' &&
-	     (access_is_address(before) || bk_contains(before, "unknown,"));)
+	     (is_address(before) || bk_contains(before, "unknown,"));)
 		word = before;
 	if ((comma = memchr(word.data, ',', word.len)) != NULL)
 		word = between(word.data, comma);
@@ -95,22 +79,36 @@ find_ident(const uint8_t *start, struct bk_bytes last_word)
 	return (previous_word(start, last_word));
 }
 
+/* Quickly splits the usual head, which ends with "CLIENT - -". */
+static inline bool
+split_anonymous(struct bk_bytes head, struct bk_bytes *values)
+{
+	const uint8_t *end = head.data + head.len;
+
+	if (head.len < 5 || memcmp(end - 4, " - -", 4) != 0 ||
+	    is_blank(end[-5]))
+		return (false);
+	values[ACCESS_USER] = between(end - 1, end);
+	values[ACCESS_CLIENT] =
+	    first_client(head.data, word_before(head.data, end - 4));
+	return (true);
+}
+
 /* A prefix has any number of words, so only an address shows that fields are absent. */
-void
-access_head_split(struct bk_bytes head, struct bk_bytes values[ACCESS_FIELDS])
+static void
+split_head(struct bk_bytes head, struct bk_bytes *values)
 {
 	const uint8_t *start = head.data, *end = start + head.len;
 	struct bk_bytes last = word_before(start, end);
 	struct bk_bytes second = previous_word(start, last);
 	struct bk_bytes third = previous_word(start, second), client,
 			user = {0};
-	bool ends_with_client = !is_dash(last) && access_is_address(last) &&
-	    !(is_dash(second) && access_is_address(third));
+	bool ends_with_client = !is_dash(last) && is_address(last) &&
+	    !(is_dash(second) && is_address(third));
 
 	if (ends_with_client || second.len == 0) {
 		client = last;
-	} else if (third.len == 0 ||
-	    (!is_dash(second) && access_is_address(second))) {
+	} else if (third.len == 0 || (!is_dash(second) && is_address(second))) {
 		client = second;
 		if (!is_dash(last))
 			user = last;
@@ -124,8 +122,8 @@ access_head_split(struct bk_bytes head, struct bk_bytes values[ACCESS_FIELDS])
 	if (user.len == 2 && bk_begins_with(user, "\"\""))
 		user.len = 0;
 	values[ACCESS_USER] = user;
-	if (client.len > 0)
-		values[ACCESS_CLIENT] = first_client(start, client);
+	values[ACCESS_CLIENT] =
+	    client.len > 0 ? first_client(start, client) : (struct bk_bytes){0};
 }
 
 /* Removes the scheme and the host of an absolute URL. */
@@ -201,15 +199,21 @@ take_quoted(const uint8_t **p, const uint8_t *end, struct bk_bytes *value)
 	return (true);
 }
 
+static inline bool
+wants_any(unsigned wanted, enum access_field first, enum access_field last)
+{
+	return ((wanted & ((2U << last) - (1U << first))) != 0);
+}
+
 /* Splits a line whose time ends with the bracket at `close`. */
 static bool
-split_at(struct bk_bytes line, const uint8_t *close, struct bk_bytes *values,
-    struct bk_bytes *head)
+split_at(struct bk_bytes line, const uint8_t *close, unsigned wanted,
+    struct bk_bytes *values)
 {
 	size_t reach = MIN((size_t)(close - line.data), TIME_MAX);
 	const uint8_t *open = memrchr(close - reach, '[', reach);
 	const uint8_t *p = close + 1, *end = line.data + line.len;
-	struct bk_bytes request;
+	struct bk_bytes request, head;
 
 	if (open == NULL || open == line.data || open[-1] != ' ' ||
 	    close - open <= TIME_MIN || !bk_time_is_digit(open[1]) ||
@@ -217,26 +221,33 @@ split_at(struct bk_bytes line, const uint8_t *close, struct bk_bytes *values,
 	    !take_number(&p, end, &values[ACCESS_STATUS]) ||
 	    !take_number(&p, end, &values[ACCESS_BYTES]))
 		return (false);
-	*head = between(line.data, open - 1);
-	values[ACCESS_CLIENT].data = values[ACCESS_USER].data = NULL;
 	for (size_t i = ACCESS_METHOD; i <= ACCESS_QUERY; i++)
 		values[i].data = NULL;
 	values[ACCESS_REFERER].data = values[ACCESS_AGENT].data = NULL;
-	split_request(request.data, request.data + request.len, values);
-	if (take_quoted(&p, end, &values[ACCESS_REFERER]))
+	if (wants_any(wanted, ACCESS_CLIENT, ACCESS_USER)) {
+		head = between(line.data, open - 1);
+		if (*head.data == '<')
+			(void)priority_take(&head);
+		if (!split_anonymous(head, values))
+			split_head(head, values);
+	}
+	if (wants_any(wanted, ACCESS_METHOD, ACCESS_QUERY))
+		split_request(request.data, request.data + request.len, values);
+	if (wants_any(wanted, ACCESS_REFERER, ACCESS_AGENT) &&
+	    take_quoted(&p, end, &values[ACCESS_REFERER]))
 		(void)take_quoted(&p, end, &values[ACCESS_AGENT]);
 	return (true);
 }
 
 bool
-access_line_split(struct bk_bytes line, struct bk_bytes values[ACCESS_FIELDS],
-    struct bk_bytes *head)
+access_line_split(struct bk_bytes line, unsigned wanted,
+    struct bk_bytes values[ACCESS_FIELDS])
 {
 	const uint8_t *p = line.data, *end = p + line.len;
 
 	for (; (p = memchr(p, ']', (size_t)(end - p))) != NULL; p++)
 		if (end - p > 2 && p[2] == '"' &&
-		    split_at(line, p, values, head))
+		    split_at(line, p, wanted, values))
 			return (true);
 	return (false);
 }

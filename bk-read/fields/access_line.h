@@ -20,13 +20,8 @@ enum access_field {
 extern const char *const access_keys[ACCESS_FIELDS];
 
 /* Returns whether the line has that format. The values keep their escapes, and an absent
- * one has NULL data. The client and the user are left in *head, the text before the time. */
-bool access_line_split(struct bk_bytes line,
-    struct bk_bytes values[ACCESS_FIELDS], struct bk_bytes *head);
-/* Adds the client and the user to the values. */
-void access_head_split(struct bk_bytes head,
+ * one has NULL data. `wanted` has a bit for each field; the other values may be left unset. */
+bool access_line_split(struct bk_bytes line, unsigned wanted,
     struct bk_bytes values[ACCESS_FIELDS]);
-/* Returns whether a word looks like an IP address, or a list of them. */
-bool access_is_address(struct bk_bytes word);
 
 #endif

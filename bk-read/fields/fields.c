@@ -59,8 +59,9 @@ fields_new(const struct field_options *o, const char *const *keys, size_t n)
 		while (k->access < ACCESS_FIELDS &&
 		    strcmp(k->text, access_keys[k->access]) != 0)
 			k->access++;
-		f->wants_head |=
-		    k->access == ACCESS_CLIENT || k->access == ACCESS_USER;
+		if (k->access < ACCESS_FIELDS)
+			f->wanted_access |= 1U << k->access;
+		f->wants_priority |= priority_value(0, k->text) != NULL;
 	}
 	groups_compile(f);
 	return (f);
@@ -76,7 +77,8 @@ void
 fields_watch(struct fields *f, fields_key_fn *fn, void *arg)
 {
 	memset(f->initials, true, sizeof(f->initials));
-	f->wants_head = true;
+	f->wanted_access = ~0U;
+	f->wants_priority = true;
 	f->watcher = fn;
 	f->watcher_arg = arg;
 }
@@ -150,12 +152,10 @@ accept_offers(struct fields *f, enum rank rank, bool is_journal)
 static void
 read_access(struct fields *f)
 {
-	struct bk_bytes values[ACCESS_FIELDS], head;
+	struct bk_bytes values[ACCESS_FIELDS];
 
-	if (!access_line_split(f->line, values, &head))
+	if (!access_line_split(f->line, f->wanted_access, values))
 		return;
-	if (f->wants_head)
-		access_head_split(head, values);
 	for (struct key *k = f->keys; k < f->keys + f->n; k++)
 		if (k->access < ACCESS_FIELDS && values[k->access].data != NULL)
 			offer(k, RANK_ACCESS, SPELLING_ACCESS,
@@ -204,6 +204,7 @@ read_line(struct fields *f, struct bk_bytes line, bool is_journal)
 	const uint8_t *limit = object;
 
 	f->line = line;
+	f->noted_end = line.data;
 	for (struct key *k = f->keys; k < f->keys + f->n; k++)
 		k->rank = RANK_NONE;
 	if (object < end) {
@@ -218,7 +219,7 @@ read_line(struct fields *f, struct bk_bytes line, bool is_journal)
 		if (is_final && object == line.data)
 			return;
 	}
-	if (f->missing > 0)
+	if (f->missing > 0 && f->wanted_access != 0)
 		read_access(f);
 	if (f->missing == 0)
 		return;
@@ -252,8 +253,12 @@ message_line(struct fields *f, struct bk_bytes entry)
 }
 
 static void
-read_priority(struct fields *f, int priority)
+read_priority(struct fields *f, struct bk_bytes line)
 {
+	int priority = priority_take(&line);
+
+	if (priority == -1)
+		return;
 	for (size_t i = 0; i < f->n; i++) {
 		const char *value = priority_value(priority, f->keys[i].text);
 
@@ -268,16 +273,13 @@ static void
 read_text(struct fields *f, struct bk_bytes text)
 {
 	struct bk_bytes line = first_line(text);
-	int priority = priority_take(&line);
 
 	read_line(f, line, f->o->journal);
 	if (f->missing > 0 && f->o->journal &&
-	    (line = message_line(f, line)).data != NULL) {
-		priority = priority_take(&line);
+	    (line = message_line(f, line)).data != NULL)
 		read_line(f, line, false);
-	}
-	if (f->missing > 0 && priority != -1)
-		read_priority(f, priority);
+	if (f->missing > 0 && f->wants_priority)
+		read_priority(f, f->line);
 }
 
 const struct bk_bytes *

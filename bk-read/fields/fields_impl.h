@@ -71,8 +71,10 @@ struct fields {
 	size_t nexpressions;
 	struct envelope envelope;
 	struct bk_bytes line; /* The line that is being read. */
-	bool
-	    wants_head; /* The client or the user of an access log is wanted. */
+	/* The text between the first flaw and here has been searched for members. */
+	const uint8_t *noted_end;
+	unsigned wanted_access; /* See access_line_split(). */
+	bool wants_priority;
 	/* The space for decoded names, a member of an array, and the journal's MESSAGE. */
 	struct bk_buf member_name, pair_name, member, message, plain_message;
 	struct short_format short_format;

@@ -107,7 +107,9 @@ json_object_scan(struct fields *f, struct object *o, struct bk_bytes text)
 		k->has_other_parent = false;
 	}
 	o->text = text;
-	for (o->scan = bk_json_scan(text); next_member(f, &o->scan, &m);)
+	o->scan = bk_json_scan(text);
+	o->scan.initials = f->initials;
+	while (next_member(f, &o->scan, &m))
 		if (may_be_wanted(f, m.key))
 			note_member(f, m.key, m.value);
 }
@@ -135,6 +137,10 @@ json_note_stray_member(struct fields *f, struct bk_bytes name)
 static void
 note_unread_members(struct fields *f, const uint8_t *p, const uint8_t *end)
 {
+	/* A line may have very many flawed objects. */
+	if (end <= f->noted_end)
+		return;
+	f->noted_end = end;
 	for (const uint8_t *name = NULL;
 	     (p = memchr(p, '"', (size_t)(end - p))) != NULL; name = ++p)
 		if (name != NULL && comes_next(p + 1, end, ':'))

@@ -5,12 +5,18 @@
  */
 #include "bk-read/fields/fields_impl.h"
 
+#include "bk-read/fields/priority.h"
+
 #include <ctype.h>
+
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
 
 /* auditd puts this between a record and its translated fields. */
 #define GROUP_SEPARATOR '\035'
 
-enum byte_class { ORDINARY, BLANK, EQUALS, QUOTE, APOSTROPHE, OPENER, CLOSER };
+enum byte_class { ORDINARY, EQUALS, BLANK, QUOTE, APOSTROPHE, OPENER, CLOSER };
 
 static const uint8_t classes[UINT8_MAX + 1] = {[' '] = BLANK,
     ['\t'] = BLANK,
@@ -48,6 +54,50 @@ skip_ordinary(const uint8_t *p, const uint8_t *end)
 {
 	while (p < end && classes[*p] == ORDINARY)
 		p++;
+	return (p);
+}
+
+/* Skips bytes that are ordinary or "=", though not always all of them. */
+static inline const uint8_t *
+skip_plain(const uint8_t *p, const uint8_t *end)
+{
+#ifdef __SSE2__
+	typedef uint8_t byte_vector __attribute__((vector_size(16)));
+
+	for (byte_vector v; end - p >= (ptrdiff_t)sizeof(v); p += sizeof(v)) {
+		int mask;
+
+		memcpy(&v, p, sizeof(v));
+		/* The last two tests find the angle brackets, and the square and curly ones. */
+		mask = _mm_movemask_epi8((__m128i)((v <= ')') |
+		    ((v | 2) == '>') | ((v | 0x20) - '{' <= 2)));
+		if (mask != 0)
+			return (p + (unsigned)__builtin_ctz((unsigned)mask));
+	}
+#endif
+	while (p < end && classes[*p] <= EQUALS)
+		p++;
+	return (p);
+}
+
+/* Skips the plain words and pairs from `p` on that cannot begin with a wanted key. Most pairs
+ * of a line are skipped here. */
+static inline const uint8_t *
+skip_unwanted(const struct scan *s, const uint8_t *p)
+{
+	const uint8_t *end = s->end, *next;
+
+	while (p < end && !s->f->initials[*p]) {
+		if ((next = skip_plain(p, end)) == end)
+			return (end);
+		if (*next == '"' && next[-1] == '=') {
+			next = bk_json_string_end(next, end);
+			next += next < end;
+		}
+		if (next == end || *next != ' ')
+			break;
+		p = next + 1;
+	}
 	return (p);
 }
 
@@ -164,7 +214,7 @@ take_unquoted(struct scan *s, const uint8_t *p, struct bk_bytes *value)
 		} else if (class == APOSTROPHE) {
 			lone_quote = lone_quote == NULL ? p : NULL;
 		} else if (class == QUOTE) {
-			if (depth > 0 || !is_boundary(s, next))
+			if (depth > 0 || p[-1] == '=' || !is_boundary(s, next))
 				next = take_string(s, p);
 			if (next == p + 1)
 				lone_quote = p;
@@ -284,6 +334,8 @@ scan_text(struct scan *s, const uint8_t *p)
 					between(key, p));
 			key = outer_key = NULL;
 		} else if (class == BLANK) {
+			if (s->has_pairs)
+				next = skip_unwanted(s, next);
 			key = outer_key = next;
 		} else if (is_object(s, p)) {
 			next = take_object(s, p, (struct bk_bytes){0});
@@ -307,7 +359,10 @@ scan_text(struct scan *s, const uint8_t *p)
 void
 pairs_read(struct fields *f, const uint8_t *limit)
 {
+	struct bk_bytes text = between(f->line.data, limit);
+
+	(void)priority_take(&text);
 	scan_text(&(struct scan){f, limit, f->line.data + f->line.len,
 		      .rank = RANK_PAIR},
-	    f->line.data);
+	    text.data);
 }

@@ -1,7 +1,7 @@
 /* priority.c - gives the severity and the facility of a syslog message their names. */
 #include "bk-read/fields/priority.h"
 
-#include "bk-read/fields/access_line.h"
+#include "bk-read/fields/address.h"
 #include "bk-read/fields/span.h"
 #include "format/time/time_syntax.h"
 
@@ -26,8 +26,7 @@ is_sender(const uint8_t *start, const uint8_t *end)
 	struct bk_bytes word = between(start, end - 1);
 
 	return (end[-1] == ' ' &&
-	    (access_is_address(word) ||
-		bk_bytes_equal(word, bk_text_bytes("local"))));
+	    (is_address(word) || bk_bytes_equal(word, bk_text_bytes("local"))));
 }
 
 int
@@ -36,8 +35,7 @@ priority_take(struct bk_bytes *line)
 	const uint8_t *end = line->data + line->len, *digits, *p;
 	int priority = 0;
 
-	if (line->len == 0 || *line->data == '{' ||
-	    (p = memchr(line->data, '<', MIN(line->len, SENDER_MAX))) == NULL ||
+	if ((p = memchr(line->data, '<', MIN(line->len, SENDER_MAX))) == NULL ||
 	    (p > line->data && !is_sender(line->data, p)))
 		return (-1);
 	for (digits = ++p;

@@ -70,15 +70,13 @@ is_escaped_backslash(const uint8_t *start, const uint8_t *p)
 	return ((p - first) % 2 == 1);
 }
 
-struct bk_bytes
-envelope_remove_colours(struct bk_bytes text, struct bk_buf *space,
+/* `code` is the first colour code of the text. */
+static struct bk_bytes
+remove_colours(struct bk_bytes text, struct bk_bytes code, struct bk_buf *space,
     bool *lacks_memory)
 {
-	struct bk_bytes code = bk_find_colour(text);
 	uint8_t *start, *to;
 
-	if (code.data == NULL)
-		return (text);
 	if ((start = to = bk_buf_reserve(space, text.len)) == NULL) {
 		*lacks_memory = true;
 		return (text);
@@ -94,6 +92,17 @@ envelope_remove_colours(struct bk_bytes text, struct bk_buf *space,
 	}
 	to = mempcpy(to, text.data, text.len);
 	return ((struct bk_bytes){start, (size_t)(to - start)});
+}
+
+struct bk_bytes
+envelope_remove_colours(struct bk_bytes text, struct bk_buf *space,
+    bool *lacks_memory)
+{
+	struct bk_bytes code = bk_find_colour(text);
+
+	return (code.data != NULL ?
+		remove_colours(text, code, space, lacks_memory) :
+		text);
 }
 
 struct bk_bytes

@@ -368,25 +368,55 @@ ends_value(uint8_t c)
 	return (c == '"' || c == '}' || c == ']' || c == 'e' || c == 'l');
 }
 
+/* Skip the members that s->initials rules out, as long as they have the usual form: a key
+ * without escapes, and a scalar. This takes most of the time of a search. */
+INLINE void
+skip_unwanted(struct bk_json_scan *s)
+{
+	const uint8_t *p = s->at, *end = s->end;
+
+	if (s->has_begun && (p == end || *p++ != ','))
+		return;
+	while (end - p > 2) {
+		p += *p == ' ';
+		if (*p != '"' || s->initials[p[1]])
+			return;
+		p = find_special(p + 1, end);
+		if (end - p < 4 || p[0] != '"' || p[1] != ':' ||
+		    (p = skip_scalar(p + 2 + (p[2] == ' '), end)) == NULL ||
+		    p == end || (*p != ',' && *p != '}'))
+			return;
+		s->at = p;
+		s->has_begun = true;
+		if (*p++ != ',')
+			return;
+	}
+}
+
 bool
 bk_json_next_lenient(struct bk_json_scan *s, struct bk_json_member *m)
 {
-	const uint8_t *p = s->at, *end = s->end, *value;
-	uint8_t c = peek(&p, end);
+	const uint8_t *p, *end = s->end, *value, *flaw;
+	uint8_t c;
 
+	if (s->initials != NULL)
+		skip_unwanted(s);
+	p = s->at;
+	c = peek(&p, end);
 	m->key = m->value = (struct bk_bytes){0};
-	s->flaw = p;
-	if (p == end)
-		return (false);
-	if (c == s->closer) {
+	if (c != 0 && c == s->closer) {
 		s->at = p + 1;
 		s->flaw = NULL;
 		return (false);
 	}
-	if ((value = skip_to_value(p, end, s->closer, s->has_begun, m)) == NULL)
+	if (c == 0 ||
+	    (value = skip_to_value(p, end, s->closer, s->has_begun, m)) ==
+		NULL) {
+		s->flaw = p;
 		return (false);
-	s->flaw = value;
-	p = closer_of(*value) != 0 ? skip_nested(value, end, true, &s->flaw) :
+	}
+	flaw = value;
+	p = closer_of(*value) != 0 ? skip_nested(value, end, true, &flaw) :
 				     skip_simple(value, end, true);
 	if (p != NULL) {
 		m->value = (struct bk_bytes){value, (size_t)(p - value)};
@@ -398,6 +428,7 @@ bk_json_next_lenient(struct bk_json_scan *s, struct bk_json_member *m)
 			return (true);
 		}
 	}
+	s->flaw = flaw;
 	m->value = (struct bk_bytes){value, (size_t)(end - value)};
 	return (false);
 }

@@ -35,7 +35,10 @@ struct bk_json_scan {
 	bool has_begun; /* A member has been read. */
 	/* The closer has been read, and only white space follows it. */
 	bool is_valid;
-	const uint8_t *flaw; /* See bk_json_next_lenient(). */
+	/* These are for bk_json_next_lenient(). If `initials` is not NULL, it may skip a member
+	 * of an object whose key begins with a byte that is false in this table. */
+	const bool *initials;
+	const uint8_t *flaw;
 };
 
 struct bk_json_member {
