@@ -12,7 +12,6 @@
 #include "base/backoff.h"
 #include "base/log/log.h"
 #include "tool/async_stdout.h"
-#include "tool/pipe_readers.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -22,7 +21,8 @@
 
 #define SAVE_INTERVAL (250 * BK_MS)
 #define SIGNAL_GRACE (2 * BK_SECOND)
-#define STALL_LIMIT (20 * BK_SECOND)
+/* A consumer that reads nothing for this long causes one warning. */
+#define NOTICE_DELAY (60 * BK_SECOND)
 #define POLL_MAX (100 * BK_MS)
 /* The queue of cursor positions is pruned after every this many additions.
  * Pruning removes the positions of entries that the consumer has already
@@ -52,12 +52,7 @@ struct checkpoint {
 	/* With --tally, the offset at which the result ends, or NO_RESULT. Otherwise 0. */
 	int64_t result_end;
 	int status; /* Exit status of the first failure. */
-	/* Bytes of standard output that the receiving process had read at the
-	 * last check, or -1. Used to detect that it has stopped reading. */
-	int64_t stall_offset;
-	/* Monotonic time at which the receiving process was last seen to read
-	 * more of standard output. */
-	int64_t stall_since;
+	bool has_explained_wait;
 	int64_t saved_at; /* Monotonic time of the last update of the file. */
 	struct bk_timer *timer, *flush_timer;
 	struct bk_signal *signals[NSIGNALS];
@@ -165,52 +160,28 @@ checkpoint_save_soon(struct checkpoint *c)
 	return (EX_OK);
 }
 
-/* Returns whether all output has been written, and the process that reads
- * standard output has read nothing more for the time STALL_LIMIT. */
-static bool
-is_stalled(struct checkpoint *c)
-{
-	struct output *out = c->out;
-	int64_t offset = output_consumed(out), now = bk_clock_now();
-
-	if (offset != c->stall_offset) {
-		c->stall_offset = offset;
-		c->stall_since = now;
-	}
-	return (output_written(out) == output_queued(out) &&
-	    now - c->stall_since >= STALL_LIMIT);
-}
-
-/* If standard output feeds a shell pipeline, waits indefinitely for the output
- * to be read. Otherwise fails once nothing has been read for STALL_LIMIT.
- * That avoids a deadlock with a parent process that reads the pipe only after
- * bk-read has exited. */
+/* The wait has no limit, because the consumer would still get the unread output, and the
+ * next run would repeat it. */
 int
 checkpoint_finish(struct checkpoint *c, const char *source)
 {
 	struct run *run = c->run;
-	int64_t pause = 0;
-	bool in_pipeline = false;
+	int64_t pause = 0, last_consumed = -1, consumed, notice_at = 0;
 
 	while ((count_marks(c) > 0 || run->o->tally) &&
 	    output_error(c->out) == 0 &&
-	    output_consumed(c->out) < output_queued(c->out)) {
-		bool stalled = !in_pipeline && is_stalled(c);
-
-		if (stalled && bk_stdout_feeds_pipeline()) {
-			in_pipeline = true;
-			bk_log(BK_LOG_INFO,
-			    "%s: standard output is not being read; "
-			    "waiting for the next command of the pipeline",
-			    source);
-		} else if (stalled) {
-			bk_log(BK_LOG_ERROR,
-			    "%s: standard output is not being read, so cursor "
-			    "%s stays before the unread entries; send the "
-			    "output to a file, or read it without long pauses",
+	    (consumed = output_consumed(c->out)) < output_queued(c->out)) {
+		if (consumed != last_consumed) {
+			last_consumed = consumed;
+			notice_at = bk_clock_now() + NOTICE_DELAY;
+		} else if (!c->has_explained_wait &&
+		    bk_clock_now() >= notice_at) {
+			c->has_explained_wait = true;
+			bk_log(BK_LOG_WARNING,
+			    "%s: waiting until standard output has been read, to "
+			    "save cursor %s; a parent process must read the output "
+			    "before it waits for bk-read",
 			    source, run->o->cursor);
-			run_record_status(run, EX_TEMPFAIL);
-			break;
 		}
 		(void)bk_sleep(run->s->env,
 		    bk_backoff(&pause, BK_MS, POLL_MAX));
@@ -309,7 +280,6 @@ checkpoint_new(struct run *run, struct output *out)
 	c->run = run;
 	c->out = out;
 	c->result_end = run->o->tally ? NO_RESULT : 0;
-	c->stall_offset = -1;
 	c->saved_at = bk_clock_now() - SAVE_INTERVAL;
 	bk_buf_init(&c->marks);
 	c->timer = bk_timer_new(run->s->loop, on_timer, c);

@@ -41,7 +41,7 @@ int checkpoint_save_soon(struct checkpoint *c);
 int checkpoint_flush(struct checkpoint *c);
 /* Waits until the process that reads standard output has read all of it, then
  * saves the cursor file as checkpoint_save_soon() does. `source` is the log name or
- * ledger id to show in error messages. */
+ * ledger id to show in the warning about a long wait. */
 int checkpoint_finish(struct checkpoint *c, const char *source);
 
 #endif

@@ -48,27 +48,3 @@ bk_is_sole_reader(void)
 	globfree(&links);
 	return (parent_seen && !shared);
 }
-
-bool
-bk_stdout_feeds_pipeline(void)
-{
-	char output[64] = "", parent[32];
-	bool found = false;
-	glob_t links;
-
-	(void)snprintf(parent, sizeof(parent), "/proc/%d/", (int)getppid());
-	if (readlink("/proc/self/fd/1", output, sizeof(output) - 1) == -1 ||
-	    !has_prefix(output, "pipe:") ||
-	    glob("/proc/[0-9]*/fd/0", GLOB_NOSORT, NULL, &links) != 0)
-		return (false);
-	for (size_t i = 0; i < links.gl_pathc && !found; i++) {
-		char target[sizeof(output)] = "";
-
-		found = !has_prefix(links.gl_pathv[i], parent) &&
-		    readlink(links.gl_pathv[i], target, sizeof(target) - 1) !=
-			-1 &&
-		    strcmp(target, output) == 0;
-	}
-	globfree(&links);
-	return (found);
-}

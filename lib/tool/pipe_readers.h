@@ -7,9 +7,5 @@
  * process, return false. The parent may then be a supervisor that runs as root
  * and keeps the pipe open for reading. */
 bool bk_is_sole_reader(void);
-/* Return whether standard output is an unnamed pipe that another process reads
- * as its standard input, as in a shell pipeline. This program's parent does not
- * count as such a process. */
-bool bk_stdout_feeds_pipeline(void);
 
 #endif

@@ -3,4 +3,4 @@
 # test: t/system/bk-read/read-gaps.bats
 # case: a cursor stays before the entries that a waiting parent has not read
 # expect: seq 2 5
-s/run_record_status(run, EX_TEMPFAIL);/& prune(c, output_written(c->out));/
+s/^	prune(c, consumed);/	prune(c, output_written(c->out));/

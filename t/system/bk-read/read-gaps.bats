@@ -5,6 +5,7 @@
 
 load ../../lib/shell/common
 load ../../lib/shell/damage
+load ../../lib/shell/timers
 
 setup() {
 	enter_own_folder
@@ -121,10 +122,9 @@ ledger() {
 @test "a cursor stays before the entries that a waiting parent has not read" {
 	seq 5 | add
 	piped_reader --cursor cursor "$(ledger 1)"
+	wait_until 60 test -s cursor
+	exec 7<&-
 	await reader
-	[ "$status" -eq 75 ]
-	[ "$(cat got - <&7)" = "$(seq 5; seq 5)" ]
-	grep -q 'log: standard output is not being read' reader.log
 	[ "$(bk-read --cursor cursor "$(ledger 1)" log)" = "$(seq 2 5; seq 5)" ]
 }
 
@@ -461,15 +461,32 @@ keep_last() {
 	[ "$(tail -n 1 got)" = "$(numbered 500 500)" ]
 }
 
-# bats test_tags=slow
-@test "the cursor does not pass output that a slow pipeline has not read" {
+# skip_minute: advances the clocks of the process "reader" by another 61 seconds.
+skip_minute() {
+	skipped=$((skipped + 61))
+	perl -e 'print pack "q2", 1, shift' $skipped 1<>reader.skips
+}
+
+# bats test_tags=quick
+@test "a cursor waits without a limit for a slow script, and says so once" {
+	local skipped=0 line
 	seq 5 | add
-	start pipeline sh -c 'bk-read -v --cursor cursor log |
-	    until [ -e leave ]; do sleep 0.02; done'
-	await_text pipeline.log 'not being read'
-	touch leave
-	await pipeline
-	[ "$(bk-read --cursor cursor log)" = "$(seq 5)" ]
+	mkfifo pipe
+	start_skippable reader sh -c 'exec bk-read --cursor cursor log >pipe'
+	exec 7<pipe
+	read -r line <&7
+	has_warned() { skip_minute && grep -q 'log: waiting until standard output' reader.log; }
+	wait_until 60 has_warned
+	is_saved() { skip_minute && cp cursor copy && [ "$(bk-read --cursor copy log)" = "$1" ]; }
+	for line in 2 3 4; do
+		wait_until 60 is_saved "$(seq $line 5)"
+		read -r _ <&7
+	done
+	[ "$(cat <&7)" = 5 ]
+	await reader
+	[ "$status" -eq 0 ]
+	[ "$(wc -l <reader.log)" -eq 1 ]
+	prints_nothing bk-read --cursor cursor log
 }
 
 @test "-c 0 saves the position that -n selects" {
