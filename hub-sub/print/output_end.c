@@ -61,7 +61,7 @@ has_progressed(struct output *o)
 static void
 abandon_consumer(struct output *o)
 {
-	output_withdraw_unread(o);
+	output_withdraw_unread(o, false);
 	bk_async_stdout_flush(o->stream);
 	if (!o->failed)
 		(void)output_acknowledge_complete(o);
@@ -94,14 +94,25 @@ output_finish(struct destination *d, bool all)
 {
 	struct output *o = (struct output *)d;
 
-	if (session_is_interrupted(d->session))
-		output_withdraw_unread(o);
 	o->finishing = true;
+	if (session_is_interrupted(d->session))
+		output_withdraw_unread(o, true);
 	o->awaits_resume =
 	    all && o->options->count > 0 && o->options->idle_exit == 0;
 	o->give_up = all ? BK_FOREVER : bk_clock_now() + FINISH_TIMEOUT;
-	o->pause = POLL_MIN;
+	o->pause = 0;
 	bk_timer_set(o->poll_timer, 0);
+}
+
+void
+output_closing(struct destination *d)
+{
+	struct output *o = (struct output *)d;
+
+	/* A signal has ended the wait, so the reader need not come back for a message. */
+	if (o->is_piped && !o->finished && !o->failed)
+		output_withdraw_unread(o, false);
+	output_forget_withheld(d);
 }
 
 bool

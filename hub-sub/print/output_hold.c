@@ -2,22 +2,23 @@
  * output_hold.c - delays the acknowledgement of messages that a reader has read ahead.
  *
  * A program such as head(1) reads all that is available, and exits without processing
- * most of it. A read of several messages therefore counts only once the reader has
- * outlived it by HOLD_TIME. Acknowledgements are cumulative, so later reads wait too.
+ * most of it. A filter whose output fails even reads several times. A read of several
+ * messages therefore counts only once the reader has outlived it by HOLD_TIME and, on a
+ * pipe, has read again. Acknowledgements are cumulative, so later reads wait too.
  */
 #include "hub-sub/print/output_impl.h"
 
 #include "base/log/log.h"
 
 #define HOLD_TIME (50 * BK_MS)
-/* A program that reads ahead asks for at least this many bytes at once. */
-#define READ_AHEAD_MIN 512
 
 /* Consecutive messages of one topic that have been read. */
 struct held_run {
 	struct topic *topic;
 	uint64_t last_id;
 	size_t count;
+	uint64_t
+	    end; /* offset in the output stream just after the last message */
 	int64_t due; /* in monotonic ns */
 };
 
@@ -28,29 +29,15 @@ oldest(const struct output *o)
 					   NULL);
 }
 
-/* Return true if the reader has taken a few whole messages, and left others that it could
- * have taken. The shell's "read" does that, often faster than polling can follow. */
-static bool
-has_read_singly(const struct output *o, uint64_t taken)
-{
-	if (taken - output_pending(o, 0)->start >= READ_AHEAD_MIN ||
-	    !bk_async_stdout_is_inside_write(o->stream, (int64_t)taken))
-		return (false);
-	for (size_t i = 0; i < o->count && output_pending(o, i)->end <= taken;
-	     i++)
-		if (output_pending(o, i)->end == taken)
-			return (true);
-	return (false);
-}
-
+/* With a fixed window, HOLD_TIME would limit the rate of a pipe. */
 int64_t
 output_hold_due(const struct output *o, uint64_t taken)
 {
-	bool has_read_several =
+	const bool has_read_ahead = o->is_piped ?
+	    o->pipe.confirmed < taken && !o->pipe.has_fixed_window :
 	    o->count > 1 && output_pending(o, 1)->end <= taken;
 
-	if (o->ack != ACK_READ || !has_read_several ||
-	    has_read_singly(o, taken))
+	if (o->ack != ACK_READ || !has_read_ahead)
 		return (0);
 	return (bk_clock_now() + HOLD_TIME);
 }
@@ -59,8 +46,8 @@ int
 output_hold(struct output *o, size_t n, int64_t due)
 {
 	const struct pending_message *first = output_pending(o, 0);
-	const struct held_run run = {first->topic, output_pending(o, n - 1)->id,
-	    n, due};
+	const struct pending_message *last = output_pending(o, n - 1);
+	const struct held_run run = {first->topic, last->id, n, last->end, due};
 
 	if (bk_buf_put(&o->held, &run, sizeof(run)) == -1)
 		return (-1);
@@ -70,29 +57,46 @@ output_hold(struct output *o, size_t n, int64_t due)
 	return (0);
 }
 
+/* Return true if the reader was alive at the time `due`. Otherwise wait for that time. */
+static bool
+has_outlived(struct output *o, int64_t due)
+{
+	int64_t now;
+
+	if (due <= o->alive_at)
+		return (true);
+	now = bk_clock_now();
+	if (due > now)
+		bk_timer_set(o->hold_timer, due - now);
+	else if (bk_async_stdout_has_reader(o->stream))
+		o->alive_at = now;
+	return (due <= o->alive_at);
+}
+
+static bool
+is_delivered(struct output *o, const struct held_run *run)
+{
+	/* The whole output of --count is delivered as soon as it has been read. */
+	if ((int64_t)o->nread == o->options->count || o->pipe.reads_singly)
+		return (true);
+	/* A lost subscription takes no acknowledgement, so waiting is useless. */
+	if (topic_has_ended(run->topic))
+		return (true);
+	return (has_outlived(o, run->due) &&
+	    (!o->is_piped || run->end <= o->pipe.confirmed));
+}
+
 void
 output_release(struct output *o)
 {
-	/* The whole output of --count is delivered as soon as it has been read. */
-	const bool has_read_count = (int64_t)o->nread == o->options->count;
-	const int64_t now = bk_clock_now();
-	int64_t outlived = 0; /* the reader was alive at this time */
 	const struct held_run *run;
 
-	while ((run = oldest(o)) != NULL) {
-		if (!has_read_count && run->due > outlived) {
-			if (run->due > now ||
-			    !bk_async_stdout_has_reader(o->stream))
-				break;
-			outlived = now;
-		}
+	while ((run = oldest(o)) != NULL && is_delivered(o, run)) {
 		o->nheld -= run->count;
 		topic_unref(run->topic, run->count);
 		topic_acknowledge(run->topic, run->last_id, run->count);
 		bk_buf_consume(&o->held, sizeof(*run));
 	}
-	if (run != NULL && run->due > now)
-		bk_timer_set(o->hold_timer, run->due - now);
 }
 
 void

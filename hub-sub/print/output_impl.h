@@ -1,6 +1,7 @@
 /*
  * output_impl.h - the state that the files of output.h share.
  *
+ *   output_pipe.c   sizes the writes to a pipe, and finds out which reads count
  *   output_hold.c   delays the acknowledgement of messages that were read ahead
  *   output_ack.c    acknowledges or withdraws the messages in the output
  *   output_pause.c  keeps the messages of a paused subscription out of the output
@@ -17,6 +18,7 @@
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/print/ack_fd.h"
 #include "hub-sub/print/output.h"
+#include "loop/core/fine_timer.h"
 #include "tool/async_stdout.h"
 
 #include <bsd/sys/queue.h>
@@ -43,6 +45,22 @@ struct output_topic {
 	struct bk_buf withheld; /* see output_pause.c */
 };
 
+/* The state of output_pipe.c. All positions are offsets in the output stream. */
+struct output_pipe {
+	uint64_t read;      /* where the last poll found the reader */
+	uint64_t confirmed; /* The reader has finished its reads up to here. */
+	uint64_t write_end; /* The output up to here may be written. */
+	/* A reader that stops in the latest write, but before here, reads singly. */
+	uint64_t singly_end;
+	size_t batch; /* the most messages in the next write, unless is_bulk */
+	bool is_bulk; /* Writes do not wait for an empty pipe. */
+	bool reads_singly;
+	bool has_fixed_window; /* Held messages take up space in the window. */
+	int64_t
+	    first_poll; /* The delay in ns after a write that suits the reader. */
+	uint64_t polls; /* since the last write to the empty pipe */
+};
+
 struct output {
 	struct destination base; /* must be the first member */
 	const struct options *options;
@@ -57,7 +75,9 @@ struct output {
 	/* True if accept_bodies() may be used: each message is
 	 * printed as its body and one delimiter byte, and --ack is not fd:N. */
 	bool lines;
-	bool recalls; /* unread output can be taken back */
+	bool recalls;  /* unread output can be taken back */
+	bool is_piped; /* The output is a pipe, and --ack is read. */
+	struct output_pipe pipe;
 	/* Reader of the message ids that the consumer acknowledges with --ack
 	 * fd:N, or NULL in the other modes. */
 	struct ack_fd *acks;
@@ -72,7 +92,8 @@ struct output {
 	struct bk_buf held;
 	size_t nheld;
 	struct bk_timer *hold_timer;
-	uint64_t nread; /* number of messages that the reader has taken */
+	int64_t alive_at; /* when the reader was last seen, in monotonic ns */
+	uint64_t nread;   /* number of messages that the reader has taken */
 	/* The topics whose messages a pause withholds. */
 	TAILQ_HEAD(, output_topic) halted;
 	/* The run must outlast a pause, because --count includes those messages. */
@@ -82,6 +103,8 @@ struct output {
 	 * they were written */
 	size_t withdrawn;
 	struct bk_timer *poll_timer;
+	struct bk_fine_timer
+	    *fine_timer; /* replaces it for delays below POLL_MIN */
 	/* Delay in ns until on_poll() next checks which messages can be
 	 * acknowledged. */
 	int64_t pause;
@@ -121,6 +144,34 @@ output_track(struct output *o, struct topic *t, uint64_t id, size_t len)
 		    (struct pending_message){t, id, start, start + len};
 }
 
+/* Poll the consumer after `delay` ns, and then at growing intervals. */
+static inline void
+output_poll_after(struct output *o, int64_t delay)
+{
+	o->pause = delay;
+	if (delay < POLL_MIN) {
+		bk_timer_stop(o->poll_timer);
+		bk_fine_timer_set(o->fine_timer, delay);
+	} else {
+		bk_timer_set(o->poll_timer, delay);
+	}
+}
+
+/* output_pipe.c */
+
+void output_pipe_init(struct output *o);
+/* Return the delay with which a series of polls begins, in ns. */
+int64_t output_pipe_first_poll(const struct output *o);
+/* This function is a member of struct bk_async_stdout_events. */
+size_t output_pipe_allowance(void *arg);
+/* Schedule a write if further messages have released the one that was the last. */
+void output_pipe_note_appended(struct output *o);
+/* Record that the reader has taken `taken` bytes, before its messages leave the ring. */
+void output_pipe_note_read(struct output *o, uint64_t taken);
+/* Prepare for the removal of the tracked messages after the first `begun`. Return how many
+ * should stay, which is one more if the reader must come back for the others to count. */
+size_t output_pipe_cut(struct output *o, size_t begun);
+
 /* output_hold.c */
 
 /* Return until when the reader must live for the tracked messages within the first `taken`
@@ -145,10 +196,12 @@ void output_report_queued(struct output *o);
 /* Acknowledge the messages that have been written, read or synced, as --ack
  * requires. Return true if there was at least one such message. */
 bool output_acknowledge_complete(struct output *o);
+/* Return the number of tracked messages of which at least one byte is written. */
+size_t output_count_begun(const struct output *o);
 /* Withdraw the messages of which no byte has been read or, if the output cannot be
  * taken back, written. They stay unacknowledged, so the hub will deliver them to the
- * next consumer. */
-void output_withdraw_unread(struct output *o);
+ * next consumer. If hub-sub `waits` for the reader, one may stay; see output_pipe_cut(). */
+void output_withdraw_unread(struct output *o, bool waits);
 /* Note the messages that a consumer had not begun to read when it closed the output. */
 void output_note_unread(struct output *o);
 
@@ -157,13 +210,15 @@ void output_note_unread(struct output *o);
 /* Keep a formatted message until the pause ends. Return 0, or -1 when out of memory. */
 int output_withhold(struct output *o, struct topic *t, uint64_t id,
     struct bk_bytes text);
-/* These two functions are members of struct destination_ops. */
+/* This function is a member of struct destination_ops. */
 void output_pause_changed(struct destination *d, struct topic *t);
+/* Discard all withheld messages. They stay unacknowledged. */
 void output_forget_withheld(struct destination *d);
 
 /* output_end.c */
 
-/* These two functions are members of struct destination_ops. */
+/* These three functions are members of struct destination_ops. */
+void output_closing(struct destination *d);
 void output_finish(struct destination *d, bool all);
 bool output_is_busy(const struct destination *d);
 /* After output_finish(), close the session if the consumer is done or its time is up. */

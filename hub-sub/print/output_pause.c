@@ -43,16 +43,14 @@ output_withhold(struct output *o, struct topic *t, uint64_t id,
 }
 
 /* Withhold the messages of `t` of which no byte is written, and close the gaps in the
- * output. When out of memory, drop them and return -1. */
+ * output. One may stay; see output_pipe_cut(). When out of memory, drop them and return -1. */
 static int
 withhold_unwritten(struct output *o, struct topic *t)
 {
 	const uint64_t written = o->put - bk_buf_len(o->buf);
-	size_t kept = o->count, removed = 0;
+	size_t kept = output_pipe_cut(o, output_count_begun(o)), removed = 0;
 	int result = 0;
 
-	while (kept > 0 && output_pending(o, kept - 1)->start >= written)
-		kept--;
 	for (size_t i = kept; i < o->count; i++) {
 		struct pending_message m = *output_pending(o, i);
 		uint8_t *text =

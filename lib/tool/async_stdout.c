@@ -16,11 +16,10 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#define WRITES_KEPT 64
 
 struct bk_async_stdout {
 	struct bk_loop *loop;
@@ -42,10 +41,8 @@ struct bk_async_stdout {
 	 * `consumed` bytes are known to have been read by the receiving
 	 * process, and `synced` bytes were synced to disk. */
 	int64_t written, consumed, synced;
-	/* The values of `written` after the latest writes, as a ring. */
-	int64_t write_ends[WRITES_KEPT];
-	size_t nwrites;
-	bool reset; /* see bk_async_stdout_was_reset() */
+	bool is_crowded; /* see bk_async_stdout_is_crowded() */
+	bool reset;      /* see bk_async_stdout_was_reset() */
 	bool flush_scheduled;
 	bool was_full;
 	int error;
@@ -217,12 +214,23 @@ bk_async_stdout_empty(const struct bk_async_stdout *o)
 	return (bk_buf_len(&o->buf) == 0);
 }
 
-/* Write once, without blocking if the file type allows that. */
+/* Return the number of buffered bytes that may be written now. */
+static size_t
+count_ready(const struct bk_async_stdout *o)
+{
+	size_t len = bk_buf_len(&o->buf), allowed;
+
+	if (len == 0 || o->events.allowance == NULL)
+		return (len);
+	allowed = o->events.allowance(o->arg);
+	return (MIN(len, allowed));
+}
+
+/* Write up to `len` bytes once, without blocking if the file type allows that. */
 static ssize_t
-write_buf(const struct bk_async_stdout *o)
+write_buf(const struct bk_async_stdout *o, size_t len)
 {
 	const uint8_t *head = bk_buf_head(&o->buf);
-	size_t len = bk_buf_len(&o->buf);
 
 	if (S_ISSOCK(o->mode))
 		return (send(o->fd, head, len, MSG_DONTWAIT | MSG_NOSIGNAL));
@@ -243,7 +251,6 @@ write_buf(const struct bk_async_stdout *o)
 static void
 drop_written(struct bk_async_stdout *o, size_t n)
 {
-	o->write_ends[o->nwrites++ % WRITES_KEPT] = o->written;
 	if (o->history != NULL)
 		bk_pipe_history_add(o->history,
 		    (struct bk_bytes){bk_buf_head(&o->buf), n});
@@ -253,15 +260,16 @@ drop_written(struct bk_async_stdout *o, size_t n)
 		bk_buf_consume(&o->buf, n);
 }
 
-/* Write until the buffer is empty or the write would block. */
+/* Write until no more output is ready, or the write would block. */
 static void
 write_some(struct bk_async_stdout *o)
 {
+	size_t len;
 	ssize_t n;
 
-	while (o->error == 0 && !bk_async_stdout_empty(o)) {
+	while (o->error == 0 && (len = count_ready(o)) > 0) {
 		bk_blocking_begin();
-		n = write_buf(o);
+		n = write_buf(o, len);
 		bk_blocking_end();
 		o->written += n > 0 ? n : 0;
 		if (n >= 0)
@@ -270,8 +278,8 @@ write_some(struct bk_async_stdout *o)
 			return;
 		else if (errno != EINTR)
 			fail(o, errno);
-		/* After a write to the non-blocking pipe, either the buffer is
-		 * empty or the pipe is full. */
+		/* After a write to the non-blocking pipe, either no output is
+		 * ready or the pipe is full. */
 		if (n > 0 && o->own != -1)
 			return;
 	}
@@ -283,7 +291,7 @@ bk_async_stdout_flush(struct bk_async_stdout *o)
 	write_some(o);
 	if (o->error != 0)
 		return;
-	bk_fd_want(o->writable, bk_async_stdout_empty(o) ? 0 : BK_WRITABLE);
+	bk_fd_want(o->writable, count_ready(o) == 0 ? 0 : BK_WRITABLE);
 	if (o->was_full && bk_buf_len(&o->buf) < o->high / 2) {
 		o->was_full = false;
 		if (o->events.drained != NULL)
@@ -324,11 +332,12 @@ bk_async_stdout_recall(struct bk_async_stdout *o)
 void
 bk_async_stdout_end_recall(struct bk_async_stdout *o)
 {
+	size_t len;
 	ssize_t n;
 
 	/* If the reader has gone, a write would raise SIGPIPE. */
-	if (o->history == NULL || bk_async_stdout_empty(o) ||
-	    !bk_async_stdout_has_reader(o) || (n = write_buf(o)) == -1)
+	if (o->history == NULL || (len = count_ready(o)) == 0 ||
+	    !bk_async_stdout_has_reader(o) || (n = write_buf(o, len)) == -1)
 		return;
 	o->written += n;
 	drop_written(o, (size_t)n);
@@ -357,19 +366,22 @@ bk_async_stdout_consumed(struct bk_async_stdout *o)
 		getsockopt(o->fd, SOL_SOCKET, SO_ERROR, &error, &len) == -1))
 		return (-1);
 	o->reset |= error == ECONNRESET;
+	o->is_crowded = unread - (o->written - o->consumed) >= PIPE_BUF;
 	if (!o->reset && o->written - unread > o->consumed)
 		o->consumed = o->written - unread;
 	return (o->consumed);
 }
 
 bool
-bk_async_stdout_is_inside_write(const struct bk_async_stdout *o, int64_t offset)
+bk_async_stdout_is_crowded(const struct bk_async_stdout *o)
 {
-	for (size_t i = 0; i < WRITES_KEPT; i++)
-		if (o->write_ends[i] == offset)
-			return (false);
-	return (S_ISFIFO(o->mode) && offset < o->written &&
-	    offset > o->write_ends[o->nwrites % WRITES_KEPT]);
+	return (o->is_crowded);
+}
+
+bool
+bk_async_stdout_holds_own_output(const struct bk_async_stdout *o)
+{
+	return (o->history == NULL || bk_pipe_holds_history(o->history, o->fd));
 }
 
 bool

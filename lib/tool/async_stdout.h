@@ -27,6 +27,9 @@ struct bk_async_stdout_events {
 	 * has exited (see bk_end_by_sigpipe()). Nothing is written afterwards.
 	 * It runs from the loop or inside bk_async_stdout_flush(). */
 	void (*failed)(void *arg, int error);
+	/* Called before each write. Returns how many bytes may be written now. The rest
+	 * waits for a later flush. May be NULL, and must be with bk_async_stdout_finish(). */
+	size_t (*allowance)(void *arg);
 };
 
 /* Start writing to fd, which the caller still owns. The buffer counts as full
@@ -75,10 +78,11 @@ int64_t bk_async_stdout_written(const struct bk_async_stdout *o);
  *   other files  bytes written
  */
 int64_t bk_async_stdout_consumed(struct bk_async_stdout *o);
-/* Return true if the output is a pipe, and one recent write has added the bytes on both
- * sides of `offset`. A reader that stops there has left data that was available. */
-bool bk_async_stdout_is_inside_write(const struct bk_async_stdout *o,
-    int64_t offset);
+/* Return true if the last bk_async_stdout_consumed() found much output of other writers. */
+bool bk_async_stdout_is_crowded(const struct bk_async_stdout *o);
+/* Return false if a pipe is empty, or holds bytes of another writer. Only a pipe that
+ * allows a recall is inspected. */
+bool bk_async_stdout_holds_own_output(const struct bk_async_stdout *o);
 /* Return false if the reader has exited, even if the loop has not reported that yet. */
 bool bk_async_stdout_has_reader(const struct bk_async_stdout *o);
 /* Return whether standard output is a socket whose peer closed it without

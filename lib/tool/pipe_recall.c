@@ -94,17 +94,40 @@ peek(int from, uint8_t *to, int capacity)
 	return (n);
 }
 
+static int
+open_for_reading(int fd)
+{
+	char path[32];
+
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	return (open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+}
+
+bool
+bk_pipe_holds_history(const struct bk_pipe_history *h, int fd)
+{
+	const int capacity = fcntl(fd, F_GETPIPE_SZ),
+		  from = open_for_reading(fd);
+	uint8_t *data = capacity > 0 ? malloc((size_t)capacity) : NULL;
+	const ssize_t n =
+	    data != NULL && from != -1 ? peek(from, data, capacity) : 0;
+	const bool holds = n > 0 && ends_with(h, data, (size_t)n);
+
+	free(data);
+	if (from != -1)
+		(void)close(from);
+	return (holds);
+}
+
 /* Empty the pipe into `to` if it holds only the end of the history. Return the number
  * of bytes. */
 static size_t
 take(const struct bk_pipe_history *h, int fd, uint8_t *to, int capacity)
 {
-	char path[32];
+	const int from = open_for_reading(fd);
 	ssize_t n;
-	int from;
 
-	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	if ((from = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) == -1)
+	if (from == -1)
 		return (0);
 	n = peek(from, to, capacity);
 	if (n > 0 && ends_with(h, to, (size_t)n))

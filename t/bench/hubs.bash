@@ -159,6 +159,17 @@ work_off() {
 	"${subscription[@]}" --unsubscribe -y -q || die "hub-sub"
 }
 
+# piped_ms TOPIC [OPTION...]: prints the time for 20,000 messages through a pipe, with a
+# fixed window.
+piped_ms() {
+	local -x HUB=tcp://$hub_address
+	head -n 20000 "$dir/messages" >"$dir/piped"
+	"$bin/hub-sub" -s s -c 0 "$1" || die "hub-sub"
+	"$bin/hub-pub" "$1" "$dir/piped" || die "hub-pub"
+	duration prints "$dir/piped" "$bin/hub-sub" -s s --window 10 --drain "${@:2}" "$1"
+	"$bin/hub-sub" -s s --unsubscribe -y "$1" || die "hub-sub"
+}
+
 # Both sides deliver the lines of an access log through one topic to ten subscribers.
 measure_deliver() {
 	need_hub
@@ -171,6 +182,8 @@ measure_deliver() {
 		compare "jobs/s in order, 1000 topics, 8 workers" unordered \
 		    "$(work_off "ordered-$round" --in-order)" \
 		    "$(work_off "unordered-$round")" ">= 0.5"
+		compare "ms through a pipe, --window 10" --ack=write \
+		    "$(piped_ms "read-$round")" "$(piped_ms "write-$round" --ack=write)" "<= 3"
 	done
 }
 

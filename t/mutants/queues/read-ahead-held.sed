@@ -1,6 +1,6 @@
 # hub-sub/print/output_hold.c
-# A read of several messages does not count if the reader has exited.
+# A read of several messages from a pipe counts only once the reader reads again.
 # test: t/system/hub-sub/early-exit.bats
-# case: head consumes nothing that it has read ahead, and a warning names -c
+# case: a reader that fails after a long time gets its last read again
 # expect: in test file t/system/hub-sub/early-exit.bats
-s/return (bk_clock_now() + HOLD_TIME);/return (0);/
+s/run->end <= o->pipe.confirmed/true/

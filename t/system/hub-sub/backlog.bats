@@ -102,9 +102,12 @@ read_late() {
 	perl -e 'printf "%099d\n", $_ for 1 .. 400000' >input
 	hub-sub -s x -c 0 t
 	hub-pub t input
-	has_consumed() { [ "$(hub-sub -s x --lag t)" = 100000 ]; }
-	hub-sub -s x t | { head -c 30000000 >output && wait_until 60 has_consumed; } ||
-	    [ $? = 141 ]
+	has_left() { [ "$(hub-sub -s x --lag t)" = "$1" ]; }
+	# After the single line, each read counts at once.
+	hub-sub -s x t | {
+		head -c 100 >output && wait_until 60 has_left 399999 &&
+		    head -c 29999900 >>output && wait_until 60 has_left 100000
+	} || [ $? = 141 ]
 	hub-sub -s x -c 100000 t >>output
 	cmp output input
 }

@@ -27,7 +27,7 @@ signal_stop() {
 	wait_until 60 grep -q 'shutting down' a.log
 }
 
-@test "a reader that goes on after hub-sub has stopped gets no message twice" {
+@test "a reader that goes on after the signal gets no message twice" {
 	minimal_region
 	publish_lines 25000 1000
 	local mode count=20000 # enough to enlarge the pipe
@@ -35,9 +35,10 @@ signal_stop() {
 		start_piped $mode
 		head -c $((count * 1000)) <&7 >>got
 		wait_until 60 read -r -t 0 -u 7
-		stop a
-		[ "$status" -eq 0 ]
+		signal_stop
 		cat <&7 >>got
+		await a
+		[ "$status" -eq 0 ]
 		count=100
 	done
 	sub -s x --drain t >>got
@@ -75,6 +76,19 @@ signal_stop() {
 	sub -s x --drain t | cmp - <(tail -n +3 input)
 }
 
+# bats test_tags=slow
+@test "a reader that does not read again neither blocks the stop nor loses its last read" {
+	minimal_region
+	publish_lines 200 1000
+	start_piped
+	head -c 2000 <&7 >got
+	stop a
+	[ "$status" -eq 0 ]
+	grep -q 'timed out waiting for the reader.*delivered again: 2$' a.log
+	prints_nothing cat <&7
+	lag_is 200
+}
+
 @test "a second signal tears no message, even if there is no hub to wait for" {
 	minimal_region
 	publish_lines 3 1000
@@ -87,6 +101,18 @@ signal_stop() {
 	done
 	await a
 	cat got - <&7 | cmp - <(head -n 1 input)
+}
+
+@test "SIGHUP leaves no message in the pipe for a reader that has read ahead" {
+	minimal_region
+	publish_lines 200 1000
+	mkfifo pipe
+	start a env --default-signal sh -c 'exec hub-sub -s x t >pipe'
+	exec 7<pipe
+	head -c 2000 <&7 >got
+	stop a HUP
+	prints_nothing cat <&7
+	lag_is 200
 }
 
 @test "hub-sub's own notice of a stop does not keep the messages in the pipe" {

@@ -41,7 +41,10 @@ read_part() {
 	mkfifo pipe
 	exec 7<>pipe
 	start x sh -c 'exec "$@" >pipe 7<&-' sh hub-sub --hub "$far" -s x "$@" t
-	timeout 60 head -c $((n * 7)) <&7 | cmp - <(head -n "$n" lines)
+	# After this single line, each read counts at once.
+	read -r -t 60 _ <&7
+	wait_until 60 has_counted consumed 1
+	timeout 60 head -c $(((n - 1) * 7)) <&7 | cmp - <(sed -n "2,${n}p" lines)
 	wait_until 60 has_counted consumed "$n"
 }
 

@@ -1,0 +1,61 @@
+/* fine_timer.c - watches a timerfd in the event loop. */
+#include "loop/core/fine_timer.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+struct bk_fine_timer {
+	int fd;
+	struct bk_fd *watch;
+	bk_timer_cb *cb;
+	void *arg;
+};
+
+static void
+on_expired(void *arg, int fd, int)
+{
+	const struct bk_fine_timer *t = arg;
+	uint64_t expirations;
+
+	if (read(fd, &expirations, sizeof(expirations)) > 0)
+		t->cb(t->arg);
+}
+
+struct bk_fine_timer *
+bk_fine_timer_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
+{
+	struct bk_fine_timer *t = malloc(sizeof(*t));
+
+	if (t == NULL)
+		return (NULL);
+	*t = (struct bk_fine_timer){.cb = cb, .arg = arg};
+	t->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+	if (t->fd != -1)
+		t->watch = bk_fd_new(loop, t->fd, BK_READABLE, on_expired, t);
+	if (t->watch != NULL)
+		return (t);
+	bk_fine_timer_free(t);
+	return (NULL);
+}
+
+void
+bk_fine_timer_set(struct bk_fine_timer *t, int64_t delay_ns)
+{
+	const struct itimerspec once = {.it_value.tv_nsec = (long)delay_ns};
+
+	assert(delay_ns > 0 && delay_ns < BK_SECOND);
+	(void)timerfd_settime(t->fd, 0, &once, NULL);
+}
+
+void
+bk_fine_timer_free(struct bk_fine_timer *t)
+{
+	if (t == NULL)
+		return;
+	bk_fd_free(t->watch);
+	if (t->fd != -1)
+		(void)close(t->fd);
+	free(t);
+}
