@@ -1,5 +1,5 @@
-"""pipes.py SEED [RUNS]: lets real programs read hub-sub's pipe until they fail, hub-sub is
-stopped, or the queue is empty.
+"""pipes.py SEED [RUNS]: lets real programs read hub-sub's pipe until they fail,
+hub-sub is stopped, or the queue is empty.
 
 Each reader prints the number of every line that it processes. The checker compares those
 numbers with the lines that the queue still has. It needs a running hub.
@@ -22,7 +22,7 @@ class Reader:
     streams: bool = True
 
 
-# The loop's first job lasts until hub-sub has polled, so that the machine's speed is irrelevant.
+# The first job lasts until hub-sub has polled, so that the machine's speed is irrelevant.
 LOOP = """%s -c 'i=0; while read -r n _; do echo "$n"; i=$((i + 1))
     [ $i != $LIMIT ] || break
     [ $i != 1 ] || while [ $(hub-sub -s x --lag $TOPIC) = $LAG ]; do :; done; done'"""
@@ -38,7 +38,8 @@ for i, line in enumerate(sys.stdin, 1):
     if i == int(os.environ["LIMIT"]):
         time.sleep(0.1)
         sys.exit(1)'"""),
-    Reader("""xargs -d '\\n' -n 1 sh -c 'echo "$0"; [ ${0%% *} != $LAST ] || exit 255'"""),
+    Reader("""xargs -d '\\n' -n 1 sh -c 'echo "$0"
+    [ ${0%% *} != $LAST ] || exit 255'"""),
 ]
 CAT = Reader("cat")
 NO_LIMIT = 10**6
@@ -55,13 +56,15 @@ def numbers(lines: list[str]) -> list[int]:
 
 def consume(topic: str, options: list[str], reader: Reader, queued: list[int], limit: int,
             stop_after: int) -> list[int]:
-    """Return the lines that were processed. hub-sub gets SIGTERM after `stop_after`, if not 0."""
+    """Return the processed lines. Send SIGTERM after `stop_after` lines, unless 0."""
     settings = [f"LIMIT={limit}", f"LAST={queued[0] + limit - 1}", f"LAG={len(queued)}",
                 f"TOPIC={topic}"]
+    command = ["env", *settings, "timeout", "-sKILL", "60", "sh", "-c", reader.command]
     with subprocess.Popen(["hub-sub", "-s", "x", "--drain", *options, topic],
                           stdout=subprocess.PIPE) as writer:
-        with subprocess.Popen(["env", *settings, "timeout", "-sKILL", "60", "sh", "-c", reader.command],
-                              stdin=writer.stdout, stdout=subprocess.PIPE, text=True) as process:
+        with subprocess.Popen(command, stdin=writer.stdout, stdout=subprocess.PIPE,
+                              text=True) as process:
+            assert writer.stdout and process.stdout
             writer.stdout.close()
             lines = [process.stdout.readline() for _ in range(stop_after)]
             if stop_after:
@@ -77,7 +80,8 @@ def run(rng: random.Random, topic: str) -> None:
     ending = rng.choice(["failure", "failure", "signal", "end"])
     reader = rng.choice([r for r in READERS if r.streams or ending != "signal"]
                         + [CAT] * (ending != "failure"))
-    count = rng.choice([1, 2, 3, 40, 400] + [20000] * reader.command.startswith(("cat", "py", "gr")))
+    is_fast = reader.command.startswith(("cat", "grep", "python"))
+    count = rng.choice([1, 2, 3, 40, 400] + [20000] * is_fast)
     width = rng.choice([0, 20, 400] + [9000] * (count < 400 and not reader.reads_singly))
     window = rng.choice([None, None, 1, 10, 5000] if count < 20000 else [None, 100, 5000])
     options = [f"--window={window}"] * bool(window) + ["--shared"] * (rng.random() < 0.25)
@@ -89,14 +93,16 @@ def run(rng: random.Random, topic: str) -> None:
     hub_sub("-c", "0", topic)
     subprocess.run(["hub-pub", topic], check=True, text=True, timeout=60,
                    input="".join(f"{n} {'x' * rng.randint(0, width)}\n" for n in queued))
-    processed = consume(topic, options, reader, queued, point if ending == "failure" else NO_LIMIT,
-                        point if ending == "signal" else 0)
+    limit = point if ending == "failure" else NO_LIMIT
+    stop_after = point if ending == "signal" else 0
+    processed = consume(topic, options, reader, queued, limit, stop_after)
     remaining = numbers(hub_sub("--drain", "--ack=write", topic).splitlines())
+    lost = set(queued) - set(processed) - set(remaining)
     repeated = set(processed) & set(remaining)
 
-    assert processed == queued[:len(processed)] and len(processed) >= point, "wrong output"
+    assert processed == queued[:max(len(processed), point)], "wrong output"
     assert ending != "end" or processed == queued, "the output is incomplete"
-    assert not (lost := set(queued) - set(processed) - set(remaining)), f"lost: {sorted(lost)}"
+    assert not lost, f"lost: {sorted(lost)}"
     if ending != "failure" or reader.reads_singly:
         assert not repeated, f"repeated: {sorted(repeated)}"
     assert window is None or len(repeated) <= window, f"repeated: {sorted(repeated)}"

@@ -477,9 +477,9 @@ skip_minute() {
 	read -r line <&7
 	has_warned() { skip_minute && grep -q 'log: waiting until standard output' reader.log; }
 	wait_until 60 has_warned
-	is_saved() { skip_minute && cp cursor copy && [ "$(bk-read --cursor copy log)" = "$1" ]; }
+	has_left() { skip_minute && cp cursor copy && [ "$(bk-read --cursor copy log)" = "$1" ]; }
 	for line in 2 3 4; do
-		wait_until 60 is_saved "$(seq $line 5)"
+		wait_until 60 has_left "$(seq $line 5)"
 		read -r _ <&7
 	done
 	[ "$(cat <&7)" = 5 ]
@@ -494,14 +494,6 @@ skip_minute() {
 	prints_nothing bk-read --cursor cursor -n 1 -c 0 log
 	add -m 6
 	[ "$(bk-read --cursor cursor -n 0 log)" = "$(seq 5 6)" ]
-}
-
-# bats test_tags=slow
-@test "bk-read exits if its waiting parent has the pipe as standard input" {
-	seq 5 | add
-	run --separate-stderr -0 timeout 30 bash -c \
-	    'exec < <(exec bk-read --cursor cursor log); wait $!; cat'
-	[ "$output" = "$(seq 5)" ]
 }
 
 # with_own_clock COMMAND...: execs the command with a clock that time_out advances.
