@@ -1,4 +1,4 @@
-"""Finds the fields of an entry by the rules of bk-query(7), and shares no code with bk-read.
+"""Finds the fields of an entry by the rules of bk-query(7), without bk-read's code.
 
 A text is an entry's bytes, decoded as UTF-8 with surrogate escapes.
 """
@@ -19,12 +19,13 @@ REQUEST = re.compile(r"(?P<method>[A-Z]+) (?:https?://[^/]*)?(?P<path>[^?]+?)"
                      r"(?:\?(?P<query>.*?))? HTTP/\S+")
 OBJECT = rf'\{{\s*"{INSIDE}"\s*:'
 TOKEN = re.compile(rf'(?P<object>{OBJECT})'
-                   rf'|(?<![^ \t\x1d(\[{{])(?:"(?P<quoted>{INSIDE})"|(?P<key>[^\s="(\[{{]+))='
+                   rf'|(?<![^ \t\x1d(\[{{])'
+                   rf'(?:"(?P<quoted>{INSIDE})"|(?P<key>[^\s="(\[{{]+))='
                    rf'|"{INSIDE}(?P<closed>")?')
 SINGLE_QUOTED = re.compile(r"'((?:[^'\\]|\\.|'(?=\w))*)'?")
 SEVERITIES = "emerg alert crit err warning notice info debug".split()
-FACILITIES = ("kern user mail daemon auth syslog lpr news uucp cron authpriv ftp ntp audit "
-              "alert clock").split() + [f"local{n}" for n in range(8)]
+FACILITIES = ("kern user mail daemon auth syslog lpr news uucp cron authpriv ftp ntp "
+              "audit alert clock").split() + [f"local{n}" for n in range(8)]
 
 
 def without_colours(text: str) -> str:
@@ -91,7 +92,8 @@ class Line:
         while token := TOKEN.search(text, at):
             key = token["key"] or token["quoted"] and unescape(token["quoted"])
             if token["object"]:
-                at = token.start() + 1 if in_object else self.take_object(text, token.start(), None)
+                at = (token.start() + 1 if in_object else
+                      self.take_object(text, token.start(), None))
             elif key:
                 pairs[key] = ""
                 pairs[key], at = self.take_value(text, token.end(), key, in_object)
@@ -111,7 +113,8 @@ class Line:
             self.scan(text[found.read:], self.inner, in_object=True)
         return end or len(text)
 
-    def take_value(self, text: str, at: int, key: str, in_object: bool) -> tuple[str, int]:
+    def take_value(self, text: str, at: int, key: str,
+                   in_object: bool) -> tuple[str, int]:
         if quoted := re.compile(rf'"({INSIDE})"?').match(text, at):
             return unescape(quoted[1], is_pair=True), quoted.end()
         if quoted := SINGLE_QUOTED.match(text, at):
@@ -126,7 +129,7 @@ class Line:
         return trim(word), at + len(word)
 
     def names_of(self, key: str) -> list[tuple[Container, str, str]]:
-        """Return each object with each name that the key has in it, the strongest first."""
+        """Return each object with each name of the key in it, the strongest first."""
         return [(found, name, unread) for found, pair, unread in reversed(self.objects)
                 for name in dict.fromkeys([key.removeprefix(f"{pair}."), key])]
 
@@ -138,7 +141,8 @@ class Line:
 
     def has_unread(self, key: str) -> bool:
         endings = [key, *(key[dot.end():] for dot in re.finditer(r"\.", key))]
-        return any(found.is_broken_at(name) or any(f'"{end}":' in unread for end in endings)
+        return any(found.is_broken_at(name) or
+                   any(f'"{end}":' in unread for end in endings)
                    for found, name, unread in self.names_of(key))
 
 

@@ -20,9 +20,12 @@ def unescape(text: str, is_pair: bool = False) -> str:
             if is_pair and len(part) == 10:
                 return encode(chr(int(part[2:], 16)))
             return encode(ESCAPES.get(part[1:], part) if is_pair else part)
-        return bytes.fromhex(part[2:]) if part[1] == "x" else encode(json.loads(f'"{part}"'))
+        if part[1] == "x":
+            return bytes.fromhex(part[2:])
+        return encode(json.loads(f'"{part}"'))
 
-    parts = re.findall(r"\\x[0-9a-fA-F]{2}|(?:\\u[0-9a-fA-F]{4})+|\\U[0-9a-f]{8}|\\.|.", text, re.S)
+    parts = re.findall(r"\\x[0-9a-fA-F]{2}|(?:\\u[0-9a-fA-F]{4})+|\\U[0-9a-f]{8}|\\.|.",
+                       text, re.S)
     return b"".join(map(decode, parts)).decode("utf-8", "surrogateescape")
 
 
@@ -67,7 +70,8 @@ class Container:
             child = Container(line, at)
             self.flaw, end, value = child.flaw, child.end, child.text(line, at)
         elif scalar := SCALAR.match(line, at):
-            end, value = scalar.end(), scalar[0] if scalar[1] is None else unescape(scalar[1])
+            end = scalar.end()
+            value = scalar[0] if scalar[1] is None else unescape(scalar[1])
         else:
             end, value = None, ""
         following = line[end:].lstrip()[:1]

@@ -1,4 +1,4 @@
-"""Writes random entries in the formats that bk-query(7) describes, with their usual flaws."""
+"""Writes random entries in the formats of bk-query(7), with their usual flaws."""
 
 import json
 import random
@@ -13,7 +13,8 @@ KEYS = [*JSON_KEYS, "client", "method", "query", "bytes", "referer", "agent", "f
         "body", "body.id", "body.a.b", "PRIORITY"]
 NUMBERS = ["0", "-0", "7", "200", "404", "500", "503", "-1.5", "0.25", "5e2", "1E-3",
            "500.0", "9007199254740992", "9007199254740993"]
-DURATIONS = ["250ms", "0.25s", "250000001ns", "80\u00b5s", "80\u03bcs", "80us", "1m30s", "90s",
+DURATIONS = ["250ms", "0.25s", "250000001ns", "80\u00b5s", "80\u03bcs", "80us",
+             "1m30s", "90s",
              "1.5m", ".025h", "1h0m0.5s", "-1s500ms", "+7s", "0s", "500s"]
 TEXTS = ["", "error", "Error", "ERRORS", "250ms", "007", "+5", ".5", "0x10", "1e", "-",
          "a b", "x status=200", 'say "no way"', "c:\\new", "tab\there", "Été", "été",
@@ -45,7 +46,8 @@ def json_value() -> str:
 
 
 def json_array() -> str:
-    members = [pick([json_value()] * 3 + ['{"id":2}', "[7]"]) for _ in range(rng.randrange(4))]
+    members = [pick([json_value()] * 3 + ['{"id":2}', "[7]"])
+               for _ in range(rng.randrange(4))]
     return "[" + pick([",", ", "]).join(members) + "]"
 
 
@@ -88,14 +90,17 @@ def pair() -> str:
         value = quote(value)
     inner = f"{pick(PAIR_KEYS)}={pick(NUMBERS)}"
     return pick([f"{key}={value}"] * 12 + [
-        f"x{key}={value}", f"?{key}=1", f'"quoted {key}=1"', "text", "it's", f'"{key}"={value}',
+        f"x{key}={value}", f"?{key}=1", f'"quoted {key}=1"', "text", "it's",
+        f'"{key}"={value}',
         f"({key}={value})", f"[{inner} {key}={value}],", f"f{{{inner}, {key}={value}}}",
-        f"{key}={value},", f"{key}={value};", f"{inner}'", f'{inner}"', f"{key}={json_array()}",
+        f"{key}={value},", f"{key}={value};", f"{inner}'", f'{inner}"',
+        f"{key}={json_array()}",
         f"msg='op=x {inner} {key}=\"y\"'"])
 
 
 def pairs() -> str:
-    return pick([" ", " ", "\t", "  ", "\x1d"]).join(pair() for _ in range(rng.randrange(5)))
+    separator = pick([" ", " ", "\t", "  ", "\x1d"])
+    return separator.join(pair() for _ in range(rng.randrange(5)))
 
 
 def access_text(text: str) -> str:
@@ -117,7 +122,8 @@ def access_line() -> str:
                                                  k=pick([1, 1, 2, 3])))
     return (clients + pick([" - -", " - amy", " - jo ann", " - ", " -", ""]) +
             f' [09/Mar/2026:14:05:07 +0100] "{request}" '
-            f"{pick([*NUMBERS[3:7], '0', '-1', '-'])} {pick(['-', '0', '502', '12345'])}" +
+            f"{pick([*NUMBERS[3:7], '0', '-1', '-'])} "
+            f"{pick(['-', '0', '502', '12345'])}" +
             pick(["", f' "{referer}" "{agent}"']) +
             pick(["", "", " " + pairs()]))
 
@@ -125,7 +131,8 @@ def access_line() -> str:
 def colour(line: str) -> str:
     """Put colour codes between words, and sometimes inside one."""
     return re.sub(r"\\(?:u....|U.{8}|x..|.)|\b|(?<=\w)(?=\w)",
-                  lambda found: found[0] or (pick(COLOURS) if rng.random() < 0.08 else ""), line)
+                  lambda found: found[0] or (pick(COLOURS) if rng.random() < 0.08 else ""),
+                  line)
 
 
 def random_line() -> str:
@@ -160,6 +167,7 @@ def plain_entry() -> str:
 
 def journal_entry() -> str:
     message = plain_entry()
-    return json.dumps({"__REALTIME_TIMESTAMP": "1773065107000000", "PRIORITY": pick("0367"),
+    return json.dumps({"__REALTIME_TIMESTAMP": "1773065107000000",
+                       "PRIORITY": pick("0367"),
                        pick(["level", "UNIT", "UNIT"]): "error",
                        "MESSAGE": pick([message, message, list(encode(message))])})

@@ -13,7 +13,8 @@ from decimal import Decimal
 
 from entry_fields import COLOUR, Entry
 from lenient_json import Array, encode
-from random_entries import (DURATIONS, KEYS, NUMBERS, container_entry, journal_entry, pick,
+from random_entries import (DURATIONS, KEYS, NUMBERS, container_entry, journal_entry,
+                            pick,
                             plain_entry, rng)
 
 LOGS = 24
@@ -44,7 +45,8 @@ def to_amount(text: str) -> tuple[str, Decimal] | None:
         return "number", Decimal(text)
     if not re.fullmatch(f"[-+]?({TERM})+", text):
         return None
-    size = sum((Decimal(n) * NANOSECONDS[unit] for n, unit in re.findall(TERM, text)), Decimal())
+    size = sum((Decimal(n) * NANOSECONDS[unit] for n, unit in re.findall(TERM, text)),
+               Decimal())
     return "duration", -size if text.startswith("-") else size
 
 
@@ -53,7 +55,8 @@ def holds(value: str, sign: str, wanted: str, ignores_case: bool) -> bool | None
     if sign in ORDERS:
         amount, limit = to_amount(value), to_amount(wanted)
         assert limit is not None
-        return bool(ORDERS[sign](amount, limit)) if amount and amount[0] == limit[0] else None
+        return (bool(ORDERS[sign](amount, limit))
+                if amount and amount[0] == limit[0] else None)
     texts = [value, *value.members] if isinstance(value, Array) else [value]
     if "~" in sign:
         found = any(re.search(wanted, text, re.A | (re.I if ignores_case else 0))
@@ -70,12 +73,12 @@ def has_word(text: str, word: str, ignores_case: bool) -> bool:
 
 def has_words(text: str, value: str, ignores_case: bool) -> bool:
     """A word after a character that is usually escaped need not occur."""
-    return all(has_word(text, word, ignores_case)
-               for word in re.findall(r'(?:^|(?<=[ -~])(?<![a-zA-Z0-9"\\]))[a-zA-Z0-9]+', value))
+    words = re.findall(r'(?:^|(?<=[ -~])(?<![a-zA-Z0-9"\\]))[a-zA-Z0-9]+', value)
+    return all(has_word(text, word, ignores_case) for word in words)
 
 
 def is_hidden(entry: Entry, key: str, value: str, ignores_case: bool) -> bool:
-    """Return whether an escape or a colour code inside a word or address makes "=" fail."""
+    """Return whether an escape or colour inside a word or address makes "=" fail."""
     if entry.own or key in ("severity", "facility") or CUT_LINE.match(entry.text):
         return False
     triples = re.findall(r"(?<![a-zA-Z0-9])(?=(\d+\.\d+\.\d+))", value)
@@ -92,7 +95,8 @@ def judge(entry: Entry, condition: Condition, ignores_case: bool) -> bool | str 
     if (value := entry.field(key)) is not None:
         result = holds(value, sign, wanted, ignores_case)
     elif entry.line.has_unread(key):
-        result = (sign != "=" or has_words(entry.line.text, wanted, ignores_case)) and "unread"
+        may_hold = sign != "=" or has_words(entry.line.text, wanted, ignores_case)
+        result = may_hold and "unread"
     if result and sign == "=" and is_hidden(entry, key, wanted, ignores_case):
         return False
     return result
@@ -130,8 +134,8 @@ def read(logs: list[str], template: str, *options: str) -> tuple[list[str], str]
     if logs is PLAIN:
         return run("bk-read", *logs, "-o", template + "\\0", *options)
     # --journal allows -o only in a tally.
-    rows, warnings = run("bk-read", *logs, "--tally", "-J", "-o", "%e " + template, *options,
-                         end="\n")
+    rows, warnings = run("bk-read", *logs, "--tally", "-J", "-o", "%e " + template,
+                         *options, end="\n")
     values = [json.loads(row)["value"].split(" ", 1) for row in rows]
     return [row for _, row in sorted(values, key=lambda value: int(value[0]))], warnings
 
@@ -169,7 +173,8 @@ def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
     unread = sum("unread" in r for r in noted)
     got, warnings = read(logs, "%n:%e", *options)
     if got != want:
-        wrong = [entries[name].text if name in entries else name for name in set(got) ^ set(want)]
+        wrong = [entries[name].text if name in entries else name
+                 for name in set(got) ^ set(want)]
         sys.exit(f"FAILED: {options}: the results differ in {wrong}")
     if re.findall(r"skipped (\d+) ", warnings) != [str(n) for n in skipped if n > 0]:
         sys.exit(f"FAILED: {options}: {skipped} values are not numbers: {warnings}")
@@ -182,7 +187,8 @@ def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
 
 def store(log: str, texts: list[str]) -> dict[str, Entry]:
     run("bk-add", "-q0", log, stdin=encode("\0".join([*texts, ""])))
-    return {f"{log}:{i}": Entry(text, log.startswith("journal")) for i, text in enumerate(texts)}
+    return {f"{log}:{i}": Entry(text, log.startswith("journal"))
+            for i, text in enumerate(texts)}
 
 
 def main() -> None:
