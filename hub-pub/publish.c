@@ -35,6 +35,8 @@ struct publish {
 	/* With --unique, the only item waits here until the input has ended. */
 	struct bk_buf held;
 	bool is_holding, has_excess;
+	/* The question whether the topic would refuse the messages of a pipe. */
+	enum { QUERY_UNSENT, QUERY_SENT, QUERY_PASSED } query;
 
 	/* The message that -o is printing, and the buffers for building it.
 	 * Once the hub has stored a message, it is built again from its input
@@ -224,7 +226,7 @@ cause_of(const struct publish *p, enum bk_status status)
 static void
 fail(struct publish *p, enum bk_status status)
 {
-	struct bk_bytes name = status == BK_EUNSEALED ?
+	struct bk_bytes name = status == BK_EUNSEALED && p->o->topic == NULL ?
 	    bk_hub_published_topic(p->hubs->hub) :
 	    bk_text_bytes(p->o->feed.target);
 
@@ -294,19 +296,24 @@ on_stored(void *arg, uintptr_t tag, size_t n, uint64_t id)
 	count_responses(p, n);
 }
 
+static void
+report_not_kept(struct bk_bytes topic)
+{
+	bk_log(BK_LOG_ERROR,
+	    "%.*s: the topic has no subscriber and no retention rule, so it refuses messages; "
+	    "first subscribe, run 'hub-pub --keep RULE TOPIC', or give --lossy",
+	    (int)topic.len, (const char *)topic.data);
+}
+
 /* Handle a message that nobody would get. The run continues, because the input may have
  * other topics, or a subscriber may still come. */
 static void
 on_refused(struct publish *p, uintptr_t tag)
 {
 	struct bk_pending_items *pending = bk_ingest_pending(p->feed);
-	struct bk_bytes topic = bk_hub_published_topic(p->hubs->hub);
 
 	if (p->nrefused++ == 0)
-		bk_log(BK_LOG_ERROR,
-		    "%.*s: the topic has no subscriber and no retention rule, so it refuses messages; "
-		    "first subscribe, run 'hub-pub --keep RULE TOPIC', or give --lossy",
-		    (int)topic.len, (const char *)topic.data);
+		report_not_kept(bk_hub_published_topic(p->hubs->hub));
 	bk_pending_at(pending, tag)->refused = true;
 	pop_finished(p, bk_pending_popped(pending));
 }
@@ -327,6 +334,43 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 		fail(p, status);
 	}
 	count_responses(p, 1);
+}
+
+static void
+on_predicted(void *arg, enum bk_status status,
+    const struct bk_hub_response *response)
+{
+	struct publish *p = arg;
+	const bool cannot_tell = status == BK_ENOENTRY || status == BK_EBADREQ;
+
+	(void)response;
+	if (status == BK_OK || cannot_tell) {
+		p->query = QUERY_PASSED;
+		bk_ingest_resume(p->feed);
+	} else if (status == BK_ENOTKEPT) {
+		if (p->nrefused == 0)
+			report_not_kept(bk_text_bytes(p->o->topic));
+		bk_ingest_failed(p->feed, status);
+	} else {
+		/* The query stores nothing, so its outcome is never in doubt. */
+		fail(p, status == BK_EOUTCOME ? BK_EUNREACHABLE : status);
+	}
+}
+
+/* The writer of a pipe may forget what has been read, so ask first whether the topic
+ * would refuse it. */
+static bool
+may_read(void *arg)
+{
+	struct publish *p = arg;
+
+	if (p->query != QUERY_UNSENT)
+		return (p->query == QUERY_PASSED);
+	p->query = QUERY_SENT;
+	if (bk_hub_predict_refusal(p->hubs->hub, bk_text_bytes(p->o->topic),
+		p->o->keyring != NULL, on_predicted, p) == -1)
+		fail(p, BK_ENOMEM);
+	return (false);
 }
 
 static void
@@ -404,12 +448,16 @@ publish(const struct options *o)
 {
 	const bool sends_lines_unchanged =
 	    !options_parse_lines(o) && o->keyring == NULL && o->unique_key == 0;
+	/* With --unacked or --tee, the user can tell which input was refused. */
+	const bool asks_first = o->topic != NULL && !o->lossy &&
+	    o->feed.unacked == NULL && !o->feed.tee;
 	const struct bk_ingest_ops feed_ops = {
 	    .add = add,
 	    .extend = sends_lines_unchanged ? extend : NULL,
 	    .close = end,
 	    .value = format_token,
 	    .stop = stop,
+	    .may_read = asks_first ? may_read : NULL,
 	};
 	struct publish p = {.o = o, .builder.o = o, .printed_builder.o = o};
 	int signo, status = bk_ingest_new(&o->feed, &feed_ops, &p, &p.feed);

@@ -188,5 +188,10 @@ run_topics(const struct options *o, struct bk_buf *names,
 		defer_to_restart();
 	if (result.signo != 0)
 		bk_end_by_signal(result.signo);
+	if (result.status == 0 && o->prefs.sets_encrypted &&
+	    !o->prefs.is_encrypted)
+		bk_log(BK_LOG_WARNING,
+		    "%s: the subscription is no longer marked as sealed, so unencrypted messages are accepted",
+		    o->subscriber);
 	return (result.status);
 }

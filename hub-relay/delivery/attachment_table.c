@@ -116,6 +116,7 @@ attachment_table_add(struct attachment *a)
 		attachment_at(d, topic->attached)->topic_prev = a->number;
 	topic->attached = a->number;
 	d->count++;
+	d->transients += a->is_transient;
 	d->evicted += a->state == ATTACHMENT_EVICTED;
 	return (0);
 }
@@ -138,6 +139,7 @@ attachment_table_remove(struct attachment *a)
 	else
 		topics_at(d->topics, a->topic)->attached = a->topic_next;
 	d->count--;
+	d->transients -= a->is_transient;
 	d->evicted -= a->state == ATTACHMENT_EVICTED;
 }
 

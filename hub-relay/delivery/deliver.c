@@ -548,6 +548,12 @@ deliver_count(const struct deliver *d)
 	return (d->count - d->evicted + d->idle.count);
 }
 
+bool
+deliver_has_transients(const struct deliver *d)
+{
+	return (d->transients > 0);
+}
+
 size_t
 deliver_behind(const struct deliver *d)
 {

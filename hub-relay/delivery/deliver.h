@@ -275,6 +275,8 @@ void deliver_notice_all(struct deliver *d, const char *text);
 void deliver_tick(struct deliver *d);
 /* Return the number of connected subscriptions. */
 size_t deliver_count(const struct deliver *d);
+/* Return true if a subscriber without a stored subscription is connected. */
+bool deliver_has_transients(const struct deliver *d);
 /* Return the number of attachments that must catch up from the log. */
 size_t deliver_behind(const struct deliver *d);
 /*

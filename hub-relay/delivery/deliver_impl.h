@@ -180,6 +180,7 @@ struct deliver {
 	/* `count` is the number of attachments in the hash table. `evicted` is
 	 * how many of them are in state ATTACHMENT_EVICTED. */
 	size_t count, evicted;
+	size_t transients; /* How many of them have no stored subscription. */
 	/* An attachment was freed since the pool was last shrunk. */
 	bool released;
 	struct idle idle;

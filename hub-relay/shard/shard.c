@@ -234,6 +234,7 @@ on_replayed(void *arg, enum bk_status status)
 	s->cleanup.due = true;
 	s->state = SHARD_SERVING;
 	s->served_since = bk_now(s->hub->runtime->env);
+	transients_start(s);
 	health_update(s);
 	s->observer->opened(s->observer_arg);
 	pause_tick(s);
@@ -399,6 +400,8 @@ shard_tick(struct shard *s)
 	deliver_tick(s->deliver);
 	pause_tick(s);
 	watch_tick(s);
+	transients_tick(s,
+	    deliver_has_transients(s->deliver) || watch_has_live(s));
 	responses_trim(s);
 	if (!s->is_read_only) {
 		positions_tick(s);

@@ -40,8 +40,10 @@ decrypt(struct topic *t, struct bk_hub_message *m)
 	struct bk_keyring *keyring = t->session->o->keyring;
 	enum bk_status status = bk_hub_decrypt(keyring, topic_name(t), m);
 
-	if (status == BK_OK)
+	if (status == BK_OK) {
+		bk_hub_sub_decrypted(t->base.sub);
 		return (true);
+	}
 	bk_log(BK_LOG_ERROR, "%.*s: message %" PRIu64 ": %s", TOPIC_TEXT(t),
 	    m->id, bk_decrypt_status_text(keyring, status));
 	session_end(t->session, bk_status_exit(status));

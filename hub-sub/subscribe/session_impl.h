@@ -108,6 +108,7 @@ struct session {
 	/* number of topics in which --since may miss messages that the hub no
 	 * longer retains */
 	size_t incomplete;
+	bool warned_unmarked; /* A hub has ignored "-c 0 --seal FILE". */
 	size_t skipping; /* number of topics in which messages were skipped */
 	/* true once the hint about --match or about --wait, respectively, has
 	 * been printed */

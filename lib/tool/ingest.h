@@ -93,6 +93,10 @@ struct bk_ingest_ops {
 	/* Return whether the program has input that must be stored although
 	 * SIGTERM has come before bk_ingest_opened(). May be NULL. */
 	bool (*must_open)(void *arg);
+	/* Called when a pipe or socket has its first data. If it returns false, the data
+	 * stays unread, and the program must call bk_ingest_resume() or
+	 * bk_ingest_failed(). May be NULL. */
+	bool (*may_read)(void *arg);
 	/* An optional source of entries or messages, which replaces
 	 * bk_input_next(). If it returns BK_INPUT_WAIT, the program must call
 	 * bk_ingest_resume() once more input is available. After the callback

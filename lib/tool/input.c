@@ -28,6 +28,9 @@ struct bk_input {
 	struct bk_loop *loop;
 	void (*ready)(void *arg);
 	void *arg;
+	bool (*may_read)(
+	    void *arg); /* See bk_input_ask_first(); may be NULL. */
+	void *may_read_arg;
 	size_t source;
 	size_t nsources;
 	int fd; /* Descriptor of the current input file, or -1. */
@@ -200,6 +203,13 @@ bk_input_start(struct bk_input *in, struct bk_loop *loop,
 	return (in->timer == NULL || in->idle == NULL ? -1 : 0);
 }
 
+void
+bk_input_ask_first(struct bk_input *in, bool (*may_read)(void *arg), void *arg)
+{
+	in->may_read = may_read;
+	in->may_read_arg = arg;
+}
+
 static const char *
 source_name(const struct bk_input *in, size_t source)
 {
@@ -356,6 +366,17 @@ read_and_notify(void *arg)
 	in->ready(in->arg);
 }
 
+/* Return whether the first data of a pipe or socket must stay unread for now. */
+static bool
+is_withheld(const struct bk_input *in)
+{
+	int bytes;
+
+	return (in->may_read != NULL && !in->has_data && !isatty(in->fd) &&
+	    ioctl(in->fd, FIONREAD, &bytes) == 0 && bytes > 0 &&
+	    !in->may_read(in->may_read_arg));
+}
+
 static void
 on_readable(void *arg, int fd, int what)
 {
@@ -365,7 +386,8 @@ on_readable(void *arg, int fd, int what)
 	(void)what;
 	bk_fd_want(in->watch, 0);
 	bk_timer_stop(in->idle);
-	read_and_notify(in);
+	if (!is_withheld(in))
+		read_and_notify(in);
 }
 
 static bool

@@ -60,6 +60,11 @@ void bk_input_free(struct bk_input *in);
  * when out of memory. */
 int bk_input_start(struct bk_input *in, struct bk_loop *loop,
     void (*ready)(void *arg), void *arg);
+/* Call may_read(arg) when a pipe or socket has its first data. If it returns false,
+ * nothing is read, and the next bk_input_next()
+ * causes another call. */
+void bk_input_ask_first(struct bk_input *in, bool (*may_read)(void *arg),
+    void *arg);
 /* Get the next entry or message from the input. Its payload is valid until the
  * ready() callback is next called. */
 enum bk_input_result bk_input_next(struct bk_input *in,

@@ -54,9 +54,16 @@ health_update(struct shard *s)
 int64_t
 shard_idle_time(const struct shard *s, int64_t shared)
 {
-	return (s->state == SHARD_OVER || s->log == NULL || s->is_read_only ?
-		BK_FOREVER :
-		log_idle_time(s->log, shared));
+	int64_t idle;
+
+	if (s->state == SHARD_OVER || s->log == NULL || s->is_read_only)
+		return (BK_FOREVER);
+	idle = log_idle_time(s->log, shared);
+	/* A delayed refusal counts as progress, so that its publisher reports no outage. */
+	if (s->transients.delayed_at != 0)
+		idle = MIN(idle,
+		    bk_now(s->hub->runtime->env) - s->transients.delayed_at);
+	return (idle);
 }
 
 bool

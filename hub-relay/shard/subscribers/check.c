@@ -1,7 +1,8 @@
 /*
  * check.c - serves BK_HUB_REQ_CHECK, with which a publisher asks whether a topic
  * keeps its messages. A positive response sets `not_kept` if the topic lacks the
- * subscription that the request names.
+ * subscription that the request names. With BK_SUB_PREDICT, the response is instead the
+ * refusal that a message would get.
  */
 #include "hub-relay/shard/shard_impl.h"
 
@@ -34,6 +35,18 @@ is_retained(const struct shard *s, struct client *c,
 	return (t->has_policy && !client_may_subscribe(c, r->topic));
 }
 
+static void
+predict(struct shard *s, struct client *c, const struct bk_hub_request *r)
+{
+	const enum bk_hub_refusal refusal =
+	    refusal_predict(s, r->topic, r->prefs.is_encrypted);
+
+	if (refusal == BK_REFUSAL_NONE)
+		client_respond_code(c, r->txn_id, BK_HUB_OK, NULL);
+	else
+		refusal_respond(s, c, r->txn_id, refusal, (struct bk_bytes){0});
+}
+
 void
 check_retained(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
@@ -44,6 +57,10 @@ check_retained(struct shard *s, struct client *c,
 	 * has attached to none of them. */
 	if (r->resume.len > 0) {
 		resume_subscriptions(s, c, r);
+		return;
+	}
+	if ((r->sub_flags & BK_SUB_PREDICT) != 0) {
+		predict(s, c, r);
 		return;
 	}
 	salvage_warn(s, c, r);

@@ -205,8 +205,7 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 		return (true);
 	if (p != NULL)
 		old = match_prefs(s, p);
-	if (!prefs_merge(s, old, &q->m.prefs,
-		p == NULL || (q->m.flags & BK_MATCH_WATCH) != 0, &merged)) {
+	if (!prefs_merge(s, old, &q->m.prefs, p == NULL, &merged)) {
 		refuse(q, BK_HUB_DOWN, "the hub is out of memory");
 		return (false);
 	}
@@ -235,7 +234,7 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 /* Store the pattern of a query. The request fails if its mode is CREATE and the
  * pattern exists, or if its mode is ATTACH and the pattern does not exist. On
  * failure, send the error and return false. An ATTACH request without
- * BK_MATCH_WATCH or a limit only lists topics, so it stores nothing. */
+ * BK_MATCH_WATCH, a limit or a mark only lists topics, so it stores nothing. */
 static bool
 store(const struct match_query *q)
 {
@@ -251,7 +250,7 @@ store(const struct match_query *q)
 		return (false);
 	}
 	if (q->m.mode == BK_HUB_ATTACH && (q->m.flags & BK_MATCH_WATCH) == 0 &&
-	    !bk_hub_prefs_set_limit(&q->m.prefs))
+	    !bk_hub_prefs_set_limit(&q->m.prefs) && !q->m.prefs.sets_encrypted)
 		return (true);
 	LIST_FOREACH(p, &q->allowed, next)
 		if (!store_one(q, p))

@@ -41,7 +41,7 @@ merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 
 bool
 prefs_merge(struct shard *s, struct bk_bytes old,
-    const struct bk_hub_prefs *given, bool opens, struct bk_hub_prefs *merged)
+    const struct bk_hub_prefs *given, bool creates, struct bk_hub_prefs *merged)
 {
 	if (bk_hub_prefs_decode(old, merged) != BK_OK)
 		*merged = (struct bk_hub_prefs){.has_bound = false};
@@ -76,8 +76,10 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->has_window = true;
 		merged->window = given->window;
 	}
-	/* A read-only shard cannot store a change of `is_encrypted` either. */
-	if (opens && !s->is_read_only)
+	/* For the same reason, a read-only shard ignores a consumer's mark. */
+	if (creates ||
+	    (given->sets_encrypted &&
+		!(given->is_encrypted && s->is_read_only)))
 		merged->is_encrypted = given->is_encrypted;
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	return (bk_hub_prefs_put(merged, &s->scratch) == 0);

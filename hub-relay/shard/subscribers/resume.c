@@ -55,7 +55,7 @@ use_prefs(struct resume *q, const struct sub *sub)
 		return (q->same_prefs);
 	q->prefs = sub->prefs;
 	old = topics_prefs(q->s->topics, sub);
-	q->same_prefs = prefs_merge(q->s, old, &q->r->prefs, true, &merged) &&
+	q->same_prefs = prefs_merge(q->s, old, &q->r->prefs, false, &merged) &&
 	    bk_bytes_equal(bk_buf_content(&q->s->scratch), old) &&
 	    bk_hub_prefs_decode(old, &stored) == BK_OK &&
 	    /* Only SUBSCRIBE reports a pause or a loss. */

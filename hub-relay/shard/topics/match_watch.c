@@ -251,6 +251,8 @@ get_watcher(struct match_query *q)
 	LIST_SWAP(&w->allowed, &q->allowed, pattern, next);
 	LIST_INSERT_HEAD(&s->matching.watchers, w, next);
 	s->matching.nwatchers++;
+	if (is_live(w))
+		transients_note(s);
 	report_interest(s, w, true);
 	if (old != NULL) {
 		report_interest(s, old, false);
@@ -408,6 +410,17 @@ watch_is_connected(const struct shard *s, const struct pattern *p)
 	LIST_FOREACH(w, &s->matching.watchers, next)
 		if (watches_stored(w, p->subscriber, bk_text_bytes(p->glob)) &&
 		    !w->is_waiting && !client_is_gone(w->client))
+			return (true);
+	return (false);
+}
+
+bool
+watch_has_live(const struct shard *s)
+{
+	const struct watcher *w;
+
+	LIST_FOREACH(w, &s->matching.watchers, next)
+		if (is_live(w))
 			return (true);
 	return (false);
 }

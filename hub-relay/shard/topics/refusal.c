@@ -71,12 +71,31 @@ refusal_of(const struct shard *s, const struct bk_hub_request *r,
 	return (BK_REFUSAL_NONE);
 }
 
+enum bk_hub_refusal
+refusal_predict(const struct shard *s, struct bk_bytes name, bool is_encrypted)
+{
+	const uint32_t topic = topics_find(s->topics, name);
+
+	if (!refusal_is_kept(s, name, topic))
+		return (BK_REFUSAL_NOT_KEPT);
+	if (topic != TOPIC_NONE && !is_encrypted &&
+	    expects_encryption(s, topic))
+		return (BK_REFUSAL_UNENCRYPTED);
+	return (BK_REFUSAL_NONE);
+}
+
 void
 refusal_respond(struct shard *s, struct client *c, uint64_t txn_id,
     enum bk_hub_refusal refusal, struct bk_bytes stored_ids)
 {
 	const bool is_forbidden = refusal == BK_REFUSAL_UNENCRYPTED;
 
+	if (refusal == BK_REFUSAL_NOT_KEPT && transients_are_awaited(s)) {
+		s->transients.delayed_at = bk_now(s->hub->runtime->env);
+		respond_code(s, c, txn_id, BK_HUB_DOWN,
+		    "the hub is waiting for the topic's subscribers to reconnect");
+		return;
+	}
 	respond_when_stored(s, c,
 	    &(struct bk_hub_response){.code = BK_HUB_MALFORMED,
 		.txn_id = txn_id,

@@ -263,6 +263,8 @@ cleanup_advance(struct shard *s)
 
 	if (c->step != CLEANUP_IDLE || s->state != SHARD_SERVING)
 		return;
+	if (transients_are_awaited(s) && !s->is_read_only)
+		return;
 	if (claim_at(s->claim)->nledgers == 0) {
 		c->requested = false;
 	} else if (is_roll_due(s) &&

@@ -89,7 +89,7 @@ unused_remove(struct shard *s, bool regular)
 {
 	struct topic *t;
 
-	if (is_needed_by_region(s))
+	if (is_needed_by_region(s) || transients_are_awaited(s))
 		return;
 	topics_age_holds(s->topics);
 	watch_keep_topics(s);

@@ -87,6 +87,8 @@ bk_api_topic_message(void *topic, const struct bk_hub_response *delivery)
 	char why[BK_API_TEXT];
 	bool has_room;
 
+	if (status == BK_OK && s->inbox.settings.keyring != NULL)
+		bk_hub_sub_decrypted(t->base.sub);
 	/* The hub also counts the delivery that the application has not seen. */
 	if (m.id == t->returned_id) {
 		again = *delivery;

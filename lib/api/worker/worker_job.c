@@ -1,6 +1,7 @@
 /* worker_job.c - turns the deliveries of a worker into jobs, and stores them. */
 #include "api/worker/worker_impl.h"
 
+#include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/worker/job_key.h"
 #include "config/keys/keyring_file.h"
@@ -122,6 +123,8 @@ decrypt(const struct bk_job_source *s, struct bk_hub_message *m)
 	    bk_hub_decrypt(w->settings.keyring, bk_text_bytes(s->name), m);
 	char why[BK_API_TEXT];
 
+	if (status == BK_OK && w->settings.keyring != NULL)
+		bk_hub_sub_decrypted(s->sub);
 	if (status == BK_OK)
 		return (true);
 	(void)snprintf(why, sizeof(why), "%s: message %" PRIu64 ": %s", s->name,

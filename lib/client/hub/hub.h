@@ -293,6 +293,11 @@ int bk_hub_unsubscribe(struct bk_hub *h, struct bk_bytes topic,
  */
 int bk_hub_retain(struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, bk_hub_done_cb *cb, void *arg);
+/* Ask whether the topic would refuse a message with BK_PUB_MUST_KEEP. If so, cb gets
+ * BK_ENOTKEPT or BK_EUNSEALED. A hub that cannot tell yields BK_OK, BK_ENOENTRY or
+ * BK_EBADREQ. Return 0, or -1 with errno. */
+int bk_hub_predict_refusal(struct bk_hub *h, struct bk_bytes topic,
+    bool is_encrypted, bk_hub_done_cb *cb, void *arg);
 /* Send an administrative query to the destination that bk_hub_types[] gives for
  * its type. A query that any hub can serve goes to the hub at `address`, unless
  * that is NULL. cb gets EBADREQ if a Java hub lacks the query.

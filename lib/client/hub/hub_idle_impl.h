@@ -21,6 +21,7 @@ struct __attribute__((packed)) record {
 	 * that it equals `seen`, and 0 that nothing has been acknowledged. A
 	 * subscription with any other value cannot be parked. */
 	unsigned consumed : 1;
+	unsigned lacks_mark : 1; /* as in struct bk_hub_sub */
 	uint8_t topic[];
 };
 

@@ -61,6 +61,10 @@ bool bk_hub_match_next(struct bk_hub_match *m, struct bk_bytes *topic,
 /* Return true if bk_hub_match_next() has returned every topic that the hubs have
  * announced. */
 bool bk_hub_match_is_current(const struct bk_hub_match *m);
+/* Mark the subscriber's watched patterns that select `topic` with `is_encrypted`, in all
+ * shards. Nothing waits for the result. */
+void bk_hub_match_mark(struct bk_hub *h, struct bk_bytes topic,
+    struct bk_bytes subscriber);
 /* Free the search, but not from one of its callbacks. Accepts NULL. */
 void bk_hub_match_free(struct bk_hub_match *m);
 

@@ -38,7 +38,7 @@ check_route(struct bk_hub_route *r, void *arg)
 	if (scan->now - MAX(r->since, r->hub->is_strict ? 0 : r->reported_at) >
 	    timeout) {
 		bk_hub_route_set_queue(r, &scan->expired);
-		if (is_slow && r->link != NULL)
+		if (is_slow && r->link != NULL && r->state == BK_ROUTE_ACTIVE)
 			bk_hub_set_error(r->hub, r->link,
 			    "the hub's link to its bookies is slow");
 	}

@@ -162,6 +162,9 @@ struct bk_shard {
 	/* When a hub last skipped lost entries while replaying the shard's log,
 	 * in ms since the epoch. 0 if that has never happened. */
 	int64_t loss_ms;
+	/* True if it is known that no subscriber without a stored subscription uses the
+	 * shard. An owner that does not keep this current drops the node's line for it. */
+	bool has_no_transients;
 	struct bk_shard_ledger *ledgers;
 	size_t nledgers;
 	/* The most recent periods during which one hub owned the shard. */

@@ -39,6 +39,8 @@ bk_hub_prefs_write(const struct bk_hub_prefs *prefs, uint8_t *p)
 	p = bk_hub_put_nonzero(p, F_PREFS_KEEPS_PER_TOPIC,
 	    prefs->keeps_per_topic);
 	p = bk_hub_put_nonzero(p, F_PREFS_ENCRYPTED, prefs->is_encrypted);
+	p = bk_hub_put_nonzero(p, F_PREFS_SETS_ENCRYPTED,
+	    prefs->sets_encrypted);
 	p = bk_hub_put_nonzero(p, F_PREFS_REMOTE_LOSS, prefs->has_remote_loss);
 	p = bk_hub_put_nonzero(p, F_PREFS_PAUSE, (uint64_t)prefs->pause_ms);
 	return (bk_hub_put_nonzero(p, F_PREFS_PAUSED_AT,
@@ -101,6 +103,8 @@ bk_hub_prefs_decode(struct bk_bytes bytes, struct bk_hub_prefs *p)
 			p->parts = f.bytes;
 		} else if (bk_pb_is(&f, F_PREFS_ENCRYPTED, BK_PB_VARINT)) {
 			p->is_encrypted = f.varint != 0;
+		} else if (bk_pb_is(&f, F_PREFS_SETS_ENCRYPTED, BK_PB_VARINT)) {
+			p->sets_encrypted = f.varint != 0;
 		} else if (bk_pb_is(&f, F_PREFS_REMOTE_LOSS, BK_PB_VARINT)) {
 			p->has_remote_loss = f.varint != 0;
 		}

@@ -76,6 +76,63 @@ refuses_plain() {
 	hub-sub -s x --drain t | cmp - pub.out
 }
 
+# leaves_unread STATUS ARGUMENT...: hub-pub exits without reading from its pipe.
+leaves_unread() {
+	run -0 sh -c 'seq 1000 | { hub-pub "$@"; echo $? >status; cat >rest; }' - "${@:2}"
+	[ "$(<status)" = "$1" ]
+	seq 1000 | cmp - rest
+}
+
+# bats test_tags=quick
+@test "hub-pub leaves a pipe unread if the topic would refuse it" {
+	sealed_queue sealed
+	leaves_unread 66 t
+	[[ $output = *'t: the topic has no subscriber and no retention rule'* ]]
+	leaves_unread 66 --unique a -w t
+	leaves_unread 77 sealed
+	[[ $output = *"sealed: the topic's subscriptions accept only encrypted messages"* ]]
+	seq 3 | hub-pub --seal key sealed
+	[ "$(stored --seal key sealed)" = '1 2 3' ]
+	: | hub-pub t
+	[ "$(hub-relay --list topics | xargs)" = sealed ]
+}
+
+@test "hub-pub asks only when its pipe has data, and continues after a later refusal" {
+	one_shard
+	mkfifo pipe
+	start pub hub-pub -o '%s\n' t pipe
+	exec 7>pipe
+	hub-sub -s x -c 0 t
+	echo one >&7
+	await_text pub.out one
+	hub-sub -s x --unsubscribe -y t
+	echo two >&7
+	await_text pub.log 'refuses messages'
+	hub-sub -s x -c 0 t
+	echo three >&7
+	exec 7>&-
+	await pub
+	[ "$status" -eq 66 ]
+	[ "$(stored t)" = three ]
+}
+
+@test "hub-pub reads a pipe without asking if it has several topics, --unacked, --tee or --lossy" {
+	one_shard
+	for options in '-i %t:%s' '--unacked saved t' '--tee t' '--lossy t'; do
+		run -0 sh -c "echo t:x | { hub-pub $options 2>/dev/null; cat; }"
+		[ -z "$output" ]
+	done
+	[ "$(<saved)" = t:x ]
+}
+
+@test "a backlog that is forwarded to a mistyped topic stays in its queue" {
+	one_shard
+	hub-sub -s x -c 0 old
+	seq 50000 | hub-pub old
+	run -66 sh -c 'hub-sub -s x --drain old | hub-pub mistyped'
+	[ "$(hub-sub -s x --lag old)" = 50000 ]
+}
+
 @test "--lossy, its setting and BK_LOSSY allow the loss without a warning" {
 	one_shard
 	run -0 --separate-stderr hub-pub --lossy -m x t
@@ -108,25 +165,80 @@ refuses_plain() {
 	refuses_plain t
 }
 
-@test "the last consumer of a subscription decides whether it is sealed" {
-	sealed_queue t
-	prints_nothing timeout 120 hub-sub -q -s x --drain t
-	hub-pub -m one t
-	hub-sub -s x --seal key --lag t
+@test "a consumer with the wrong choice of --seal does not change the mark" {
+	sealed_queue sealed
+	hub-sub -s x -c 0 plain
+	for message in one two; do
+		hub-pub -m $message plain
+		hub-pub --seal key -m $message sealed
+		run -77 timeout 120 hub-sub -s x --drain --seal key plain
+		run -77 timeout 120 hub-sub -s x --drain sealed
+		refuses_plain sealed
+	done
+	[ "$(stored --seal key sealed)" = 'one two' ]
+	[ "$(stored plain)" = 'one two' ]
+	prints_nothing timeout 120 hub-sub -q -s x --drain sealed
+	prints_nothing timeout 120 hub-sub -q -s x --drain --shared --seal key plain
+	refuses_plain sealed
+	hub-pub -m three plain
+}
+
+@test "a consumer sets the mark when it decrypts a message, even if the job fails" {
+	sealed_queue other
+	bk-ledger keygen wrong >/dev/null
+	hub-sub -s x -c 0 t u
+	hub-pub --seal key -m one t
+	run ! timeout 120 hub-sub -s x --drain --seal wrong t
+	[ "$(hub-sub -s x --peek --seal key t)" = one ]
 	hub-pub -m two t
-	[ "$(stored t)" = 'one two' ]
-	prints_nothing timeout 120 hub-sub -q -s x --drain --shared --seal key t
+	[ "$(hub-sub -s x -c 1 --seal key t)" = one ]
 	refuses_plain t
+	hub-pub --seal key -m one u
+	start sub hub-sub -s x --shared --seal key u -- sh -c 'touch tried; exit 1'
+	wait_until 60 test -e tried
+	stop sub
+	refuses_plain u
+}
+
+@test "-c 0 with a key sets the mark, and only an empty --seal clears it" {
+	sealed_queue other
+	hub-sub -s x -c 0 t
+	prints_nothing hub-sub -s x -c 0 --seal key t
+	refuses_plain t
+	run -64 hub-sub -s x --drain --seal '' t
+	run -64 hub-sub -c 0 --seal '' t
+	refuses_plain t
+	run -0 hub-sub -s x -c 0 --attach --seal '' t
+	[[ $output = *'x: the subscription is no longer marked as sealed'* ]]
+	stop h1 KILL
+	start_hub h1
+	hub-pub -m plain t
+	refuses_plain other
 }
 
 @test "a sealed pattern protects the topics that do not exist yet" {
 	sealed_queue --match 'p.*'
 	refuses_plain p.new
 	hub-sub -s x --lag --match 'p.*'
-	refuses_plain p.newer
 	prints_nothing timeout 120 hub-sub -q -s x --drain --match 'p.*'
+	refuses_plain p.new
+	refuses_plain p.newer
+	hub-sub -s x -c 0 --attach --seal '' --match 'p.*'
 	hub-pub -m plain p.new
 	hub-pub -m plain p.newest
+}
+
+@test "a decrypted message marks its pattern in all shards, and no other pattern" {
+	single_copy_cluster
+	start_hub h1 --shards 4
+	bk-ledger keygen key >/dev/null
+	hub-sub -s x -c 0 --match 'p.*' --match 'q.*'
+	hub-pub --seal key -m one p.0
+	[ "$(hub-sub -s x -c 1 --seal key -o %s --match 'p.*' --match 'q.*')" = one ]
+	for n in {0..9}; do
+		refuses_plain "p.$n"
+	done
+	hub-pub -m plain q.0
 }
 
 @test "a sealed topic accepts an unsealed dead letter" {

@@ -47,9 +47,27 @@ has_lag() {
 	run -1 "$python" -c "$program"
 	[[ $output = *'NotStoredError: '*'only encrypted messages'* ]]
 	"$python" -c 'import bk; bk.connect().subscribe("t", "x").close()'
-	"$python" -c "$program"
-	"$python" -c 'import bk; bk.connect(seal="key").work("t", "x").close()'
 	run -77 hub-pub -m x t
+}
+
+@test "Python's consumers mark an existing subscription as sealed only by decrypting" {
+	local method
+	start_servers
+	bk-ledger keygen key
+	for method in subscribe work; do
+		hub-sub -s x -c 0 $method
+		hub-pub --seal key -m one $method
+		bk-ledger keygen "wrong.$method"
+		run -1 "$python" -c "import bk; next(iter(bk.connect(seal='wrong.$method').$method('$method', 'x')))"
+		hub-pub -m two $method
+		hub-sub -s x -c 0 --seek end -y $method
+		hub-pub --seal key -m three $method
+		"$python" -c "
+import bk
+with bk.connect(seal='key').$method('$method', 'x') as consumer:
+    next(iter(consumer))"
+		run -77 hub-pub -m four $method
+	done
 }
 
 @test "Python exchanges headers with the commands, and its items stay plain tuples" {

@@ -26,7 +26,9 @@ call_new(struct bk_hub *h, const struct bk_hub_request *request,
 	    bk_buf_put(&c->content, request->subscriber.data,
 		request->subscriber.len) == -1 ||
 	    bk_buf_put(&c->content, request->outcomes.data,
-		request->outcomes.len) == -1) {
+		request->outcomes.len) == -1 ||
+	    bk_buf_put(&c->content, request->match.data, request->match.len) ==
+		-1) {
 		bk_hub_call_free(h, c);
 		return (NULL);
 	}
@@ -132,7 +134,7 @@ send_quiet(struct bk_hub *h, struct bk_hub_request r, bk_hub_done_cb *cb,
 		errno = EMSGSIZE;
 		return (-1);
 	}
-	r.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
+	r.sub_flags |= BK_SUB_EXTENDED | BK_SUB_QUIET;
 	return (bk_hub_request_topic(h, &r, cb, arg) != NULL ? 0 : -1);
 }
 
@@ -145,6 +147,22 @@ bk_hub_check_retained(struct bk_hub *h, struct bk_bytes topic,
 		.topic = topic,
 		.subscriber = subscriber,
 		.mode = BK_HUB_ATTACH},
+	    cb, arg));
+}
+
+int
+bk_hub_predict_refusal(struct bk_hub *h, struct bk_bytes topic,
+    bool is_encrypted, bk_hub_done_cb *cb, void *arg)
+{
+	/* The request's format requires a subscriber, which the hub ignores. */
+	return (send_quiet(h,
+	    (struct bk_hub_request){.type = BK_HUB_REQ_CHECK,
+		.topic = topic,
+		.subscriber = bk_text_bytes("-"),
+		.mode = BK_HUB_ATTACH,
+		.sub_flags = BK_SUB_PREDICT,
+		.prefs.is_encrypted = is_encrypted,
+		.needs_features = true},
 	    cb, arg));
 }
 

@@ -25,6 +25,9 @@ bk_hub_other_request(const struct bk_hub_call *c)
 	r->subscriber = (struct bk_bytes){p + c->topic_len, c->body_len};
 	if (r->outcomes.len > 0)
 		r->outcomes.data = p + c->topic_len + c->body_len;
+	if (r->match.len > 0)
+		r->match.data =
+		    p + c->topic_len + c->body_len + r->outcomes.len;
 	return (r);
 }
 

@@ -203,6 +203,9 @@ publish_refusable(struct operands o)
 
 	r.publish_flags = BK_PUB_MUST_KEEP;
 	r.message.body = body_of(0);
+	/* The hub may still be waiting for the previous owner's reader. */
+	if (refusal == BK_REFUSAL_NOT_KEPT && transients_are_awaited(hub.shard))
+		return;
 	if (refusal != BK_REFUSAL_NONE && o.t->unique[key].end == 0)
 		expect(call(admin, r)->refusal == refusal,
 		    "%s does not refuse a message", topic_names[o.topic]);
@@ -270,20 +273,26 @@ attach_request(struct operands o)
 	r.producer = 1 + (uint64_t)o.subscriber;
 	r.sub_flags = BK_SUB_EXTENDED | BK_SUB_RESUME;
 	r.role = o.subscriber != CONSUMER ? BK_ROLE_WORKER : 0;
-	r.prefs.is_encrypted = o.sub->is_encrypted;
+	/* A consumer's key must not change the mark of an existing subscription. */
+	r.prefs.is_encrypted = !o.sub->is_encrypted;
 	return (r);
 }
 
 static void
 attach(struct operands o)
 {
+	struct bk_hub_request r;
+
 	if (o.sub->is_attached)
 		return;
 	(void)model_use(&model, o.topic);
+	r = attach_request(o);
+	if (!o.sub->exists)
+		r.prefs.is_encrypted = o.sub->is_encrypted = draw(4) == 0;
 	o.sub->exists = o.sub->is_attached = true;
 	o.sub->delivered = 0;
-	expect(must_call(clients[o.subscriber], attach_request(o))
-		    ->prefs.pause_ms == o.sub->settings.pause_ms,
+	expect(must_call(clients[o.subscriber], r)->prefs.pause_ms ==
+		o.sub->settings.pause_ms,
 	    "a subscriber of %s is told of a wrong pause",
 	    topic_names[o.topic]);
 }
@@ -298,13 +307,19 @@ detach(struct operands o)
 	    request_for(BK_HUB_REQ_CLOSE, o));
 }
 
-/* A consumer opens the subscription, mostly with encryption. */
+/* The mark of encryption is set, or more rarely cleared, and a consumer attaches. */
 static void
 reopen(struct operands o)
 {
+	struct bk_hub_request r = request_for(BK_HUB_REQ_SUBSCRIBE, o);
+
 	detach(o);
 	(void)model_use(&model, o.topic);
-	o.sub->is_encrypted = draw(4) != 0;
+	o.sub->exists = true;
+	r.sub_flags = BK_SUB_EXTENDED | BK_SUB_QUIET;
+	r.prefs.sets_encrypted = true;
+	r.prefs.is_encrypted = o.sub->is_encrypted = draw(4) != 0;
+	(void)must_call(admin, r);
 	attach(o);
 }
 
