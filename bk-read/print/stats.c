@@ -2,10 +2,8 @@
 #include "bk-read/print/stats.h"
 
 #include "base/array.h"
-#include "base/log/log.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <stdlib.h>
 
 static bool
@@ -20,9 +18,7 @@ bool
 stats_parse(struct stats *s, struct bk_bytes value, bool is_unread,
     struct amount *a)
 {
-	s->nentries++;
 	s->nunread += is_unread;
-	s->has_key |= value.data != NULL || is_unread;
 	if (is_absent(value))
 		return (false);
 	if (amount_parse(value, a) != AMOUNT_NONE &&
@@ -89,10 +85,6 @@ stats_finish(struct stats *s, const char *key)
 			summary_finish(*slot_of(s, i, s->kind));
 	warn_of_skipped(s, key);
 	skipped_values_warn_unread("stats", s->nunread, key);
-	if (s->nentries > 0 && !s->has_key)
-		bk_log(BK_LOG_WARNING,
-		    "--stats: none of the selected entries has the key '%s'",
-		    key);
 }
 
 const struct summary *

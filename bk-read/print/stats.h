@@ -14,10 +14,8 @@ struct stats_row {
 struct stats {
 	struct stats_row *rows;
 	size_t nrows;
-	size_t size; /* About how many bytes the rows take. */
-	int64_t nentries;
+	size_t size;     /* About how many bytes the rows take. */
 	int64_t nunread; /* The entries with the key beyond a flaw in JSON. */
-	bool has_key;    /* An entry had the key, even if without a value. */
 	struct skipped_values by_kind[AMOUNT_KINDS];
 	enum amount_kind kind; /* The choice of stats_finish(). */
 };

@@ -90,7 +90,9 @@ set_extreme(struct number *extreme, const struct decimal *d)
 	if (digits == NULL)
 		return (false);
 	memcpy(digits, d->digits, (size_t)d->n);
-	*extreme = (struct number){d->sign, d->exponent, digits, digits + d->n};
+	*extreme = decimal_number(d);
+	extreme->digits = digits;
+	extreme->end = digits + d->n;
 	return (true);
 }
 

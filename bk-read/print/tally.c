@@ -40,6 +40,10 @@ tally_init(struct tally *t, struct run *run)
 	if (o->every > 0 && has_too_many_intervals(t))
 		bk_usage(TOO_MANY_INTERVALS, options_tally_name(o),
 		    INTERVALS_MAX);
+	if (o->stats != NULL &&
+	    (t->stats_key = key_survey_new(&o->field_options, &o->stats, 1)) ==
+		NULL)
+		exit(bk_runtime_fail(BK_ENOMEM, "%s", "--stats"));
 }
 
 void
@@ -47,6 +51,7 @@ tally_fini(struct tally *t)
 {
 	string_table_fini(&t->counts);
 	stats_fini(&t->stats);
+	key_survey_free(t->stats_key);
 	bk_buf_fini(&t->key);
 }
 
@@ -125,13 +130,16 @@ count_entry(struct tally *t)
 }
 
 static void
-summarize_value(struct tally *t, const struct output *out)
+summarize_value(struct tally *t, const struct output *out,
+    struct bk_bytes payload)
 {
 	bool is_unread;
 	struct bk_bytes value = output_stats_value(out, &is_unread);
 	struct string_item *item;
 	struct amount amount;
 
+	if (!key_survey_is_complete(t->stats_key))
+		(void)key_survey_add(t->stats_key, payload);
 	if (!stats_parse(&t->stats, value, is_unread, &amount))
 		return;
 	if ((item = find_item(t)) != NULL && item->count == 0)
@@ -164,7 +172,7 @@ tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
 	if (has_intervals && (e->time_ms < t->start || e->time_ms >= t->end))
 		enter_interval(t, e->time_ms);
 	if (t->run->o->stats != NULL)
-		summarize_value(t, out);
+		summarize_value(t, out, e->payload);
 	else
 		count_entry(t);
 	return (true);
@@ -195,6 +203,8 @@ finish_stats(struct tally *t)
 	size_t n = 0;
 
 	stats_finish(&t->stats, t->run->o->stats);
+	key_survey_warn(t->stats_key,
+	    "option --stats: the selection of entries");
 	for (size_t i = 0; i < t->counts.n; i++)
 		if (stats_summary(&t->stats, (size_t)items[i].count - 1) !=
 		    NULL)

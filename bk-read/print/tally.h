@@ -13,6 +13,7 @@ struct tally {
 	 * an item's counter is the index of its row in `stats`, plus 1. */
 	struct string_table counts;
 	struct stats stats;
+	struct key_survey *stats_key; /* Reveals a misspelled key of --stats. */
 	struct bk_buf key;
 	struct string_item *last; /* The item that was counted last, or NULL. */
 	int64_t start, end;       /* The interval of that item. */

@@ -126,10 +126,10 @@ selects() {
 }
 
 @test "the key may be a group of --grep, and a key that no entry has causes a warning" {
-	at 10 'GET took 12 ms' 'GET took 30 ms' 'a crash'
+	at 10 'GET took 12 ms' 'GET took 30 ms' 'a crash T=1'
 	prints '2 42 12 21 12 30 30 30' --grep 'took (?<t>\d+) ms' web
 	prints '0 0 - - - - - -' web
-	[[ $stderr = *"none of the selected entries has the key 't'"* ]]
+	[[ $stderr = *"--stats: the selection of entries lacks the key 't'; its keys include T" ]]
 }
 
 @test "a warning counts the entries that have the key beyond a flaw in JSON" {
