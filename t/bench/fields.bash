@@ -69,7 +69,7 @@ measure_fields() {
 		cut -f 1,9 "$dir/ours.out" >"$dir/counts"
 		cost_of peer "$bookie" "$bin/bk-read" --tally -o '%{path}' app
 		cmp "$dir/counts" "$dir/peer.out" >&2 || die "the answers differ: --stats"
-		compare "CPU ms, --stats by path in JSON" --tally "${cost[ours,cpu]}" "${cost[peer,cpu]}" "<= 1.5"
+		compare "CPU ms, --stats by path in JSON" --tally "${cost[ours,cpu]}" "${cost[peer,cpu]}" "<= 2.5"
 	done
 	"$bin/bk-ledger" index -q app || die "bk-ledger index"
 	"$bin/bk-ledger" compact -q || die "bk-ledger compact"

@@ -123,7 +123,7 @@ def boundaries(zone: ZoneInfo, length: int, first: int, last: int) -> list[int]:
 def expect(records: list[Record], value: Callable[[Record], str] | None, zone: ZoneInfo,
            length: int | None, period: tuple[int, int] | None,
            kind: str | None) -> list[Row]:
-    """Returns the rows of --stats for values of this kind, or without one those of --tally."""
+    """Returns the rows of --stats for values of this kind, or else those of --tally."""
     starts: list[int | None] = [None] * len(records)
     intervals: list[int] = []
     if length and (period or records):

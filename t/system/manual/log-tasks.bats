@@ -190,7 +190,8 @@ scrape_web() {
 
 # web_alerts: prints the alerts that fire if the second scrape follows the first for 40 minutes.
 web_alerts() {
-	python3 "$top/t/lib/python/firing_alerts.py" before after 40 rules.yml
+	python3 "$top/t/lib/python/firing_alerts.py" before after 40 rules.yml >firing &&
+	    tr -d '\n' <firing
 }
 
 # next_run: dates the first scrape's file a minute back, as if cron had written it then.
@@ -224,7 +225,7 @@ next_run() {
 		web_requests{log="web.2"} 1
 	END
 	next_run
-	[ "$(web_alerts)" = '' ]
+	prints_nothing web_alerts
 	cp after/node:n1 before
 	[ "$(web_alerts)" = WebHostSilent ]
 
@@ -237,7 +238,7 @@ next_run() {
 	next_run
 	[ "$(web_alerts)" = WebHostSilent ]
 	next_run
-	[ "$(web_alerts)" = '' ]
+	prints_nothing web_alerts
 	BK_CLUSTER=local:$dir/absent next_run
 	[ "$(web_alerts)" = WebHostSilent ]
 	[ "$(ls textfiles)" = web.prom ]
