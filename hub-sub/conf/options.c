@@ -12,6 +12,7 @@
 #include "format/topic_name.h"
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/conf/rate_option.h"
+#include "hub-sub/conf/seal_option.h"
 #include "hub-sub/conf/steer_options.h"
 #include "hub-sub/conf/where.h"
 #include "wire/hedwig/hedwig_jobs.h"
@@ -671,8 +672,7 @@ options_parse(struct options *o, int argc, char **argv)
 	parse_printer(o);
 	o->wait = given.wait != NULL;
 	o->wait_for = bk_opt_wait(given.wait);
-	o->keyring = bk_keyring_load(given.keyring_file);
-	o->prefs.is_encrypted = o->keyring != NULL;
+	seal_option_parse(o, given.keyring_file);
 	o->hubs = (struct bk_hubs_config){.hub = given.hub,
 	    .cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file,
