@@ -79,7 +79,7 @@ static struct bk_opt table[] = {
 	.help = "read the logs whose names match, such as 'app.*'"},
     {0, "exclude", BK_OPT_LIST, BK_OPT_BRIEF, &given.exclude, .arg = "PATTERN",
 	.help = "leave these logs out of --match"},
-    {0, "merge", BK_OPT_FLAG, .value = &given.merge,
+    {0, "merge", BK_OPT_FLAG, BK_OPT_BRIEF, &given.merge,
 	.help = "print the entries of all logs in time order"},
     {0, "tally", BK_OPT_FLAG, .value = &given.tally,
 	.help = "count entries, in all, by -o or by --every TIME"},
