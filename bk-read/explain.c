@@ -102,7 +102,9 @@ explain_where(struct sources *all)
 	struct sample *sample;
 
 	(void)output_flush(all->printer.out);
-	where_report(run->o->where);
+	/* A sample would wrongly report that such entries lack the key. */
+	if (where_report(run->o->where))
+		return;
 	if (!has_searched || run->nread > 0 || !bk_log_shows(BK_LOG_WARNING) ||
 	    (sample = sample_new(run->o, lists_values)) == NULL)
 		return;

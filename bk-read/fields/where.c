@@ -239,10 +239,11 @@ where_count(struct where *w, struct bk_bytes payload, bool warns)
 		count_unread(w, unread_key, warns);
 }
 
-void
+bool
 where_report(const struct where *w)
 {
 	for (size_t i = 0; i < w->texts.n; i++)
 		warn_of_non_numbers(w, i, true);
 	skipped_values_warn_unread("where", w->nunread, w->unread_key);
+	return (w->nunread > 0);
 }

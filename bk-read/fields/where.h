@@ -31,7 +31,7 @@ void where_narrow(const struct where *w, struct bk_index_query *query);
 /* For an entry whose result is BK_MATCH_NOTED, counts what could not be judged. With `warns`,
  * reports the first case of each kind at once. */
 void where_count(struct where *w, struct bk_bytes payload, bool warns);
-/* Warns of those counts. */
-void where_report(const struct where *w);
+/* Warns of those counts. Returns whether some entries had a key beyond a flaw. */
+bool where_report(const struct where *w);
 
 #endif

@@ -131,8 +131,7 @@ def access_line() -> str:
 def colour(line: str) -> str:
     """Put colour codes between words, and sometimes inside one."""
     return re.sub(r"\\(?:u....|U.{8}|x..|.)|\b|(?<=\w)(?=\w)",
-                  lambda found: found[0] or (pick(COLOURS) if rng.random() < 0.08 else ""),
-                  line)
+                  lambda found: found[0] or pick(COLOURS) * (rng.random() < 0.08), line)
 
 
 def random_line() -> str:

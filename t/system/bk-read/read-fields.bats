@@ -4,7 +4,7 @@
 # sanitizers
 # files: in memory
 
-# shellcheck disable=SC2154 # variables of bats and of common.bash
+# shellcheck disable=SC2034,SC2154 # variables of bats and of the loaded files
 load ../../lib/shell/common
 load ../../lib/shell/damage
 load ../../lib/shell/index
