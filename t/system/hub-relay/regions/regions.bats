@@ -354,6 +354,10 @@ fra old from fra" ]
 	start_region_hub ams h1 --peer "fra=$fra"
 	start_region_hub fra h1 --peer "ams=$ams"
 	in_region ams hub-sub -s x -c 0 news
+	in_region ams hub-sub -s y -c 0 old
+	in_region fra hub-pub -m old old
+	in_region ams timeout 60 hub-sub -s y -c 1 old
+	wait_until 60 is_caught_up ams fra
 	in_region ams bk-ledger backup saved
 	for round in 1 2; do
 		if [ $round = 2 ]; then
