@@ -281,6 +281,11 @@ judge_wrapped(struct bk_splitter *c, struct bk_container_line *e, size_t next)
 		e->ms = bk_time_finder_get(&l->dater->finder, e->text);
 	if (r->partial_streams != 0)
 		return (BK_LINE_JOINS);
+	/* This shortcut covers nearly every line of a dated log. */
+	if (is_first && !is_switch) {
+		bk_traces_note_dated(&l->traces[e->stream], e->text);
+		return (BK_LINE_STARTS);
+	}
 	is_apart = is_written_apart(c, e, r->last_ms);
 	joins_traces =
 	    bk_framing_joins_traces(&c->spec) && l->dater->has_records;
