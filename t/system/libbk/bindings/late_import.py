@@ -8,9 +8,15 @@ import gc
 import os
 import signal
 import sys
+import time
 
 way, bookie = sys.argv[1], int(sys.argv[2])
 appenders = []
+
+
+def is_stopped(thread: str) -> bool:
+    with open(f"/proc/{bookie}/task/{thread}/status") as status:
+        return "(stopped)" in status.read()
 
 
 def submit() -> None:
@@ -19,6 +25,8 @@ def submit() -> None:
     appenders.append(bk.connect(timeout="5s").write_log(way))
     appenders[0].append(b"first")
     os.kill(bookie, signal.SIGSTOP)
+    while not all(map(is_stopped, os.listdir(f"/proc/{bookie}/task"))):
+        time.sleep(0.01)
     appenders[0].submit(b"second")
 
 
