@@ -9,9 +9,10 @@ import os
 import signal
 import sys
 import time
+from typing import Any
 
 way, bookie = sys.argv[1], int(sys.argv[2])
-appenders = []
+appenders: list[Any] = []
 
 
 def is_stopped(thread: str) -> bool:
