@@ -118,7 +118,7 @@ bk_dead_letter_restore_id(const struct bk_hub_message *m)
 
 	if (bk_dead_origin_is_known(&origin))
 		return (stated);
-	if (bk_hub_header_first_id(m->header, 0) == 0)
+	if (bk_hub_header_key_id(m->header, 0) == 0)
 		return (m->restore_id);
 	/* A stored job may have been requeued with DEAD_RESTORE as an ordinary header. */
 	return (bk_hub_header_first_restore_id(m->header, stated));
@@ -144,6 +144,8 @@ bk_dead_letter_strip(const struct bk_hub_message *m, struct bk_buf *header)
 	if (r == 0)
 		r = bk_hub_header_put_first_restore_id(header,
 		    bk_dead_letter_restore_id(m));
+	if (r == 0)
+		r = bk_hub_header_keep_first_id(header, m);
 	bk_buf_fini(&map);
 	return (r);
 }
@@ -356,7 +358,7 @@ put_origin(const struct bk_dead_letters *d, const struct bk_dead_job *j,
 	char id[24], restore[24];
 
 	(void)snprintf(id, sizeof(id), "%" PRIu64,
-	    bk_hub_header_first_id(m->header, m->id));
+	    bk_hub_header_key_id(m->header, m->id));
 	values[DEAD_ID] = bk_text_bytes(id);
 	(void)snprintf(restore, sizeof(restore), "%" PRIu64, restore_id);
 	if (restore_id != 0)
@@ -411,6 +413,8 @@ encode_header(struct bk_dead_move *move, const struct bk_dead_job *j,
 	if (r == 0)
 		r = bk_hub_header_put_moves(header,
 		    bk_hub_header_moves(j->message->header) + 1);
+	if (r == 0)
+		r = bk_hub_header_keep_first_id(header, j->message);
 	if (r == 0 && d->keyring != NULL)
 		r = bk_hub_header_put_encrypted(header);
 	bk_buf_fini(&map);
