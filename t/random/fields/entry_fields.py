@@ -70,6 +70,7 @@ def closing_brace(line: str, start: int) -> int | None:
 
 class Line:
     def __init__(self, text: str):
+        self.whole = text
         header = re.match(r"<(\d+)>", text)
         self.text = text[header.end():] if header else text
         self.syslog = {"severity": SEVERITIES[int(header[1]) % 8],
@@ -123,7 +124,8 @@ class Line:
         if not in_object and re.match(OBJECT, text[at:]):
             end = self.take_object(text, at, key)
             return text[at:end], end
-        if text.startswith("[", at) and (array := Container(text, at)).end:
+        array = Container(text, at) if text.startswith("[", at) else None
+        if array and array.end:
             return array.text(text, at), array.end
         word = re.split(r"[ \t\x1d]", text[at:])[0]
         return trim(word), at + len(word)

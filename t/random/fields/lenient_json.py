@@ -55,7 +55,8 @@ class Container:
 
     def read_member(self, line: str, closer: str) -> bool:
         at = self.flaw = self.read
-        name, child = "", None
+        name = ""
+        child: Container | None = None
         if self.values and (at := line.find(",", at) + 1) == 0:
             return False
         if self.is_object:

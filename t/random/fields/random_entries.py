@@ -4,6 +4,7 @@ import json
 import random
 import re
 import sys
+from collections.abc import Callable
 
 from lenient_json import encode
 
@@ -137,7 +138,8 @@ def colour(line: str) -> str:
 def random_line() -> str:
     prefix = pick(["", "", "Mar  9 14:05:07 web1 app[7]: ", "{main} INFO ",
                    f"<{rng.randrange(192)}>Mar  9 14:05:07 app: "])
-    writers = [json_object, pairs, access_line] * 2 + [
+    writers: list[Callable[[], str]] = [
+        json_object, pairs, access_line, json_object, pairs, access_line,
         lambda: f"{pairs()} {json_object()}", lambda: json_object() + " []",
         lambda: pick(["", "", "id=7 ", "status=500 body="]) + cut_object()]
     line = prefix + pick(writers)()

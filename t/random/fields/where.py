@@ -36,7 +36,7 @@ seal = ["--seal", "key"] if rng.random() < 0.5 else []
 
 
 def fold(text: str, ignores_case: bool) -> str:
-    return text.lower() if ignores_case else text
+    return text.casefold() if ignores_case else text
 
 
 def to_amount(text: str) -> tuple[str, Decimal] | None:
@@ -95,7 +95,7 @@ def judge(entry: Entry, condition: Condition, ignores_case: bool) -> bool | str 
     if (value := entry.field(key)) is not None:
         result = holds(value, sign, wanted, ignores_case)
     elif entry.line.has_unread(key):
-        may_hold = sign != "=" or has_words(entry.line.text, wanted, ignores_case)
+        may_hold = sign != "=" or has_words(entry.line.whole, wanted, ignores_case)
         result = may_hold and "unread"
     if result and sign == "=" and is_hidden(entry, key, wanted, ignores_case):
         return False
