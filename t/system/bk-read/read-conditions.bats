@@ -198,6 +198,7 @@ on_terminal() { script -qec "bk-read ${*@Q} $log" /dev/null </dev/null | tr -d '
 	is_fully_indexed "$log"
 }
 
+# bats test_tags=quick
 @test "--unless applies to long logs, to -n and to context" {
 	log=app
 	seq 200000 | awk '{ print "path=/" ($1 % 50000 ? "healthz" : "a") " n=" $1 }' | bk-add -q app
