@@ -68,17 +68,34 @@ put_entry(struct print_log *l, const struct bk_read_entry *e, int64_t ledger_id,
 	return (true);
 }
 
+static void
+apply_count(struct printer *p)
+{
+	struct run *run = p->run;
+
+	if (run->left == 1 && !p->awaits_surplus &&
+	    run_count_distorts_tally(run))
+		p->awaits_surplus = true;
+	else if (--run->left == 0)
+		run_stop(run);
+}
+
 bool
 print_entry(struct print_log *l, const struct bk_read_entry *e,
     int64_t ledger_id, int64_t lac)
 {
 	struct run *run = l->printer->run;
 	bool has_capacity = true;
-	bool is_shown = l->printer->tally != NULL ?
+	bool is_shown;
+
+	if (l->printer->awaits_surplus) {
+		apply_count(l->printer);
+		return (false);
+	}
+	is_shown = l->printer->tally != NULL ?
 	    tally_add(l->printer->tally, l->printer->out, e, ledger_id,
 		l->source->log, lac) :
 	    put_entry(l, e, ledger_id, lac, &has_capacity);
-
 	l->position.printed = true;
 	if (l->printer->checkpoint != NULL)
 		checkpoint_record(l->printer->checkpoint, &l->position,
@@ -87,9 +104,8 @@ print_entry(struct print_log *l, const struct bk_read_entry *e,
 	run->nread++;
 	run->nbytes += (int64_t)e->payload.len;
 	/* With --context, the filter counts the matches. */
-	if (run->left > 0 && run->o->context == 0 && is_shown &&
-	    --run->left == 0)
-		run_stop(run);
+	if (run->left > 0 && run->o->context == 0 && is_shown)
+		apply_count(l->printer);
 	return (has_capacity && !run->stop);
 }
 

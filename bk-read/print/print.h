@@ -15,6 +15,8 @@ struct printer {
 	struct bk_timer *round;
 	/* Entries and the progress line appear together. */
 	bool shares_terminal;
+	/* The tally has reached --count, and a further entry would show that it is cut off. */
+	bool awaits_surplus;
 	const struct print_log *last; /* The log that printed last, or NULL. */
 	STAILQ_HEAD(, print_log) logs;
 };

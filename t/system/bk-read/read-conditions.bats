@@ -170,13 +170,18 @@ on_terminal() { script -qec "bk-read ${*@Q} $log" /dev/null </dev/null | tr -d '
 
 @test "a warning suggests head if -c cuts off a tally with -o" {
 	store p=a p=b p=c p=c p=c
-	for options in "-c 6 -o %{p}" '-c 2' '-c 0 -o %{p}' '-c 2 -o %{p} --cursor cursor'; do
+	bk-read "$log" | bk-add -q "$log.b"
+	for options in '-c 5 -o %{p}' "-c 10 -o %{p} --merge $log.b" '-c 2' '-c 0 -o %{p}' '-c 2 -o %{p} --cursor cursor'; do
 		# shellcheck disable=SC2086 # a list of options
 		run -0 --separate-stderr bk-read --tally $options "$log"
 		[ -z "$stderr" ] || fail "$options: $stderr"
 	done
 	run -0 --separate-stderr bk-read --tally -o '%{p}' -c 2 "$log"
 	[[ $output = $'1\ta\n1\tb' && $stderr = *"use '| head -n 2' instead" ]]
+	for options in '' --merge; do
+		run -0 --separate-stderr bk-read --tally -o x -c 5 $options "$log" "$log.b"
+		[[ $output = $'5\tx' && $stderr = *'only the first 5;'* ]]
+	done
 }
 
 # bats test_tags=quick
