@@ -89,7 +89,7 @@ set_value(struct condition *c, const char *text)
 	if (c->kind == COMPARES_PATTERN)
 		c->value.len = unescape_pattern(value, out);
 	else
-		c->value.len = bk_json_unescape(value, out);
+		c->value.len = bk_logfmt_unescape(value, out);
 	return (true);
 }
 
