@@ -324,3 +324,21 @@ old_times_are_exact() {
 	wait_until 60 test -e ran
 	[ "$(timeout 60 hub-sub -s x --shared --priority -c 2 urgent bulk | xargs)" = '2 3' ]
 }
+
+@test "workers of both releases compute the same keys for a delayed job and its dead letter" {
+	local side
+	start_bookies 3
+	start_hub hub
+	for side in old new; do
+		hub-sub -s $side -c 0 jobs
+	done
+	hub-pub --delay 1ms -m delayed jobs
+	for side in old new; do
+		$side timeout 60 hub-sub -s $side -c 1 --dead-letter dead jobs -- \
+		    sh -c 'echo "$HUB_JOB_KEY" >>keys; exit 65'
+	done
+	for side in old new; do
+		$side hub-sub -s dead-letter --peek -o '%K\n' dead >>keys
+	done
+	[[ $(uniq -c keys) =~ ^\ *6\ jobs:[0-9]{16}\.[0-9]+$ ]]
+}
