@@ -58,30 +58,30 @@ has_plain_message(const struct bk_hub_request *r)
 	return (is_plain(m.header));
 }
 
-enum bk_hub_refusal
-refusal_of(const struct shard *s, const struct bk_hub_request *r,
-    uint32_t topic)
+static enum bk_hub_refusal
+decide(const struct shard *s, struct bk_bytes name, uint32_t topic,
+    bool must_keep, bool has_plain)
 {
-	if ((r->publish_flags & BK_PUB_MUST_KEEP) != 0 &&
-	    !refusal_is_kept(s, r->topic, topic))
+	if (must_keep && !refusal_is_kept(s, name, topic))
 		return (BK_REFUSAL_NOT_KEPT);
-	if (topic != TOPIC_NONE && has_plain_message(r) &&
-	    expects_encryption(s, topic))
+	if (topic != TOPIC_NONE && has_plain && expects_encryption(s, topic))
 		return (BK_REFUSAL_UNENCRYPTED);
 	return (BK_REFUSAL_NONE);
 }
 
 enum bk_hub_refusal
+refusal_of(const struct shard *s, const struct bk_hub_request *r,
+    uint32_t topic)
+{
+	return (decide(s, r->topic, topic,
+	    (r->publish_flags & BK_PUB_MUST_KEEP) != 0, has_plain_message(r)));
+}
+
+enum bk_hub_refusal
 refusal_predict(const struct shard *s, struct bk_bytes name, bool is_encrypted)
 {
-	const uint32_t topic = topics_find(s->topics, name);
-
-	if (!refusal_is_kept(s, name, topic))
-		return (BK_REFUSAL_NOT_KEPT);
-	if (topic != TOPIC_NONE && !is_encrypted &&
-	    expects_encryption(s, topic))
-		return (BK_REFUSAL_UNENCRYPTED);
-	return (BK_REFUSAL_NONE);
+	return (
+	    decide(s, name, topics_find(s->topics, name), true, !is_encrypted));
 }
 
 void
