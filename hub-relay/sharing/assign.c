@@ -225,7 +225,8 @@ assign(struct queue *q, struct worker *w, int64_t now_ms)
 
 /* The most urgent job for a worker that has an order of topics. */
 struct urgency {
-	/* The job's rank. While the worker prefers the fewest tries, they are the high half. */
+	/* The lowest key wins. Its low 32 bits are the topic's rank. If the worker prefers
+	 * the fewest tries, the high 32 bits are the job's tries. */
 	uint64_t key;
 	struct queue *queue; /* NULL if the job is still being loaded */
 };
@@ -265,8 +266,8 @@ most_urgent(struct worker *w, uint64_t limit)
 	return (best);
 }
 
-/* Return true if a worker must not take a job of `q` now, because it has a more urgent one.
- * In either case, serve_in_order() then decides what follows. */
+/* Return true if a worker must not take a job of `q` now, because a more urgent one exists.
+ * In either case, schedule serve_in_order(), which assigns that job or reports a rank. */
 static bool
 is_outranked(struct queue *q, struct worker *w)
 {
@@ -276,7 +277,7 @@ is_outranked(struct queue *q, struct worker *w)
 		return (false);
 	priority_wake(w->priority);
 	rank = priority_rank(w->priority, q->attachment);
-	return (most_urgent(w, rank).key < rank);
+	return (rank > 0 && most_urgent(w, rank).key < rank);
 }
 
 static struct worker *
