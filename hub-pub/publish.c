@@ -35,7 +35,7 @@ struct publish {
 	/* With --unique, the only item waits here until the input has ended. */
 	struct bk_buf held;
 	bool is_holding, has_excess;
-	/* The question whether the topic would refuse the messages of a pipe. */
+	/* The state of the query in may_read(). */
 	enum { QUERY_UNSENT, QUERY_SENT, QUERY_PASSED } query;
 
 	/* The message that -o is printing, and the buffers for building it.
@@ -357,8 +357,8 @@ on_predicted(void *arg, enum bk_status status,
 	}
 }
 
-/* The writer of a pipe may forget what has been read, so ask first whether the topic
- * would refuse it. */
+/* A pipe's writer, such as hub-sub, may discard its copy of the data once that is read.
+ * Therefore ask the hub, before the first read, whether the topic would refuse messages. */
 static bool
 may_read(void *arg)
 {

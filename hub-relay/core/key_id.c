@@ -8,7 +8,7 @@
 
 /* This keeps key ids below 2^53, so that they are exact in every JSON parser. */
 #define BASES (7 * BK_HUB_KEY_ID_MIN)
-/* Two fields with tags of two bytes. */
+/* The most that a key id adds to a header: two varint fields with tags of two bytes. */
 #define ADDED_MAX (2 * (2 + BK_VARINT_MAX))
 
 /* The hash separates the ranges of regions that have the same restore id, such as 0. */
@@ -26,7 +26,7 @@ key_range_of(enum key_source source, struct bk_bytes region,
 		restore_id});
 }
 
-/* A dead letter has the key of its job. */
+/* Return true for a message with a key id, a requeued job or a dead letter. */
 static bool
 has_fixed_key(struct bk_bytes header)
 {

@@ -281,6 +281,7 @@ claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
 	c->version = version;
 	c->began_ms = bk_wall_ms();
 	STAILQ_INIT(&c->changes);
+	/* A shard that never had an owner has no subscribers. */
 	next.has_no_transients |= at->epoch == 0;
 	bk_shard_next_term(&next, hub_id);
 	if (next.next == 0)

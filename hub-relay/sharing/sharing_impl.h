@@ -26,10 +26,10 @@ struct priority {
 	int64_t wait_end;
 	/* The ranks for which such a wait has timed out. */
 	bool is_stuck[BK_HUB_RANK_LAST + 1];
-	bool
-	    is_known_empty; /* The worker knows that the hub has no job for it. */
-	bool
-	    owes_answer; /* A heartbeat has granted credit, and has had no answer. */
+	/* The hub has told the worker that it has no job for it. */
+	bool is_known_empty;
+	/* A heartbeat has granted credit, and no job or report has followed it. */
+	bool owes_answer;
 };
 
 /* A connection that consumes shared subscriptions. */
@@ -233,7 +233,7 @@ bool priority_awaits(struct worker *w, const struct attachment *a,
 void priority_wait(struct priority *p, uint32_t rank);
 /* Record that the worker has got a job of an attachment. */
 void priority_note_job(struct priority *p, const struct attachment *a);
-/* Tell a worker that the hub has no job above this rank; see bk_hub_response.next_rank. */
+/* Tell a worker that no job is more urgent than `rank`; see bk_hub_response.next_rank. */
 void priority_report(struct worker *w, uint32_t rank);
 
 /* assign.c */

@@ -54,8 +54,8 @@ struct options {
 	bool force;
 	bool yes;
 	bool shared;
-	struct bk_buf
-	    order; /* the topics of --priority; see hedwig_priority.h */
+	/* The topics of --priority; see hedwig_priority.h. */
+	struct bk_buf order;
 	bool drain;
 	bool hints; /* true if standard error is a terminal; see hint.c */
 	/* True if --shared adapts the limit on unacknowledged messages to the

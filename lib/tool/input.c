@@ -28,8 +28,8 @@ struct bk_input {
 	struct bk_loop *loop;
 	void (*ready)(void *arg);
 	void *arg;
-	bool (*may_read)(
-	    void *arg); /* See bk_input_ask_first(); may be NULL. */
+	/* See bk_input_ask_first(). The function may be NULL. */
+	bool (*may_read)(void *arg);
 	void *may_read_arg;
 	size_t source;
 	size_t nsources;

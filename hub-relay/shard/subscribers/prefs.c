@@ -76,10 +76,10 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->has_window = true;
 		merged->window = given->window;
 	}
-	/* For the same reason, a read-only shard ignores a consumer's mark. */
-	if (creates ||
-	    (given->sets_encrypted &&
-		!(given->is_encrypted && s->is_read_only)))
+	/* For the same reason, a read-only shard ignores a request to set the mark. */
+	const bool ignores_mark = given->is_encrypted && s->is_read_only;
+
+	if (creates || (given->sets_encrypted && !ignores_mark))
 		merged->is_encrypted = given->is_encrypted;
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	return (bk_hub_prefs_put(merged, &s->scratch) == 0);
