@@ -119,15 +119,16 @@ runs_are() {
 	runs_are '3 urgent 3 bulk'
 }
 
-owns() {
-	[ "$(hub-relay -J --list hubs | jq -r .shards | xargs)" = "$1" ]
+# The hubs' random ids decide how many of the 16 shards each one gets.
+both_own_shards() {
+	hub-relay -J --list hubs | jq -es 'map(.shards) | length == 2 and min > 0 and add == 16'
 }
 
 @test "a worker keeps the order of topics on two hubs" {
 	local topics=(t{1..8}) topic options
 	minimal_region
 	start_hub h2
-	wait_until 60 owns '8 8'
+	wait_until 60 both_own_shards
 	for options in -j1 '-j1 --window 5'; do
 		for topic in "${topics[@]}"; do
 			publish_backlog 10 "$topic"
