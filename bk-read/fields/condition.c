@@ -1,6 +1,7 @@
 /* condition.c - parses a condition of --where, and applies it to a value. */
 #include "bk-read/fields/condition.h"
 
+#include "bk-read/fields/span.h"
 #include "bk-read/fields/spelling.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/words.h"
@@ -8,8 +9,6 @@
 #include "format/json_scan.h"
 
 #include <stdlib.h>
-
-#define BLANKS " \t"
 
 enum { LESS = 1, EQUAL = 2, GREATER = 4, UNEQUAL = LESS | GREATER };
 
@@ -42,16 +41,6 @@ find_sign(const char *option, const char *text, size_t *at)
 	    "has no operator; expected KEY=VALUE, or one of != < <= > >= ~ !~");
 }
 
-static struct bk_bytes
-trim(const char *text, size_t len)
-{
-	size_t start = strspn(text, BLANKS);
-
-	while (len > start && strchr(BLANKS, text[len - 1]) != NULL)
-		len--;
-	return ((struct bk_bytes){(const uint8_t *)text + start, len - start});
-}
-
 /* In a pattern, only \\ is decoded. PCRE2 reads the other escapes, and its \b is a word
  * boundary. */
 static size_t
@@ -69,7 +58,7 @@ unescape_pattern(struct bk_bytes text, uint8_t *out)
 static bool
 set_value(struct condition *c, const char *text)
 {
-	struct bk_bytes value = trim(text, strlen(text));
+	struct bk_bytes value = trim_blanks(text, text + strlen(text));
 	const uint8_t *end = value.data + value.len;
 	uint8_t *out = calloc(value.len + 1, 1);
 
@@ -99,7 +88,7 @@ condition_init(struct condition *c, const char *option, const char *text,
 {
 	size_t at;
 	const struct sign *sign = find_sign(option, text, &at);
-	struct bk_bytes key = trim(text, at);
+	struct bk_bytes key = trim_blanks(text, text + at);
 	const char *value = text + at + strlen(sign->text);
 
 	if (key.len == 0)
@@ -136,6 +125,12 @@ bool
 condition_is_equality(const struct condition *c)
 {
 	return (c->kind == COMPARES_TEXT && c->accepts == EQUAL);
+}
+
+bool
+condition_is_negation(const struct condition *c)
+{
+	return (c->accepts == UNEQUAL);
 }
 
 static bool

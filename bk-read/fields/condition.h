@@ -27,6 +27,8 @@ bool condition_init(struct condition *c, const char *option, const char *text,
 void condition_fini(struct condition *c);
 /* Returns whether the operator is "=". */
 bool condition_is_equality(const struct condition *c);
+/* Returns whether the operator is "!=" or "!~". */
+bool condition_is_negation(const struct condition *c);
 /* Returns BK_MATCH_NOTED for a value that is not an amount of the limit's kind. After
  * BK_MATCH_FAILED, the reason is in *failure. */
 enum bk_match condition_test(struct condition *c, struct bk_bytes value,

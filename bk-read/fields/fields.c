@@ -6,12 +6,11 @@
 #include "bk-read/fields/fields_impl.h"
 
 #include "base/text/prefix.h"
+#include "base/text/text.h"
 #include "bk-read/fields/priority.h"
 #include "format/journal_json.h"
 
 #include <stdlib.h>
-
-#define UTF8_BOM "\xef\xbb\xbf"
 
 void
 fields_free(struct fields *f)
@@ -111,6 +110,8 @@ decode_array(struct fields *f, struct key *k, bool is_journal)
 	if ((!is_decoded || k->is_journal_list) &&
 	    reserve(f, &f->member, k->raw.len) != NULL)
 		k->array = bk_json_scan(k->raw);
+	if (!is_decoded)
+		return (value);
 	/* The journal stores a text with raw colour codes as an array of bytes. */
 	return (envelope_remove_colours(value, &k->without_colours,
 	    &f->lacks_memory));
@@ -232,9 +233,9 @@ first_line(struct bk_bytes text)
 {
 	struct bk_bytes line = without_cr(take_line(&text));
 
-	if (bk_begins_with(line, UTF8_BOM))
+	if (bk_begins_with(line, BK_BOM))
 		line =
-		    between(line.data + strlen(UTF8_BOM), line.data + line.len);
+		    between(line.data + strlen(BK_BOM), line.data + line.len);
 	return (line);
 }
 

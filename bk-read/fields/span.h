@@ -24,6 +24,17 @@ skip_blanks(const uint8_t *p, const uint8_t *end)
 	return (p);
 }
 
+static inline struct bk_bytes
+trim_blanks(const char *start, const char *end)
+{
+	const uint8_t *last = (const uint8_t *)end;
+	const uint8_t *first = skip_blanks((const uint8_t *)start, last);
+
+	while (last > first && is_blank(last[-1]))
+		last--;
+	return (between(first, last));
+}
+
 /* Returns whether `c` is the first byte from `p` on that is not a blank. */
 static inline bool
 comes_next(const uint8_t *p, const uint8_t *end, uint8_t c)

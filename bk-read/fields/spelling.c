@@ -3,6 +3,7 @@
 
 #include "base/text/printable.h"
 #include "bk-read/fields/number.h"
+#include "bk-read/fields/span.h"
 #include "bk-read/fields/value_forms.h"
 #include "config/opt/opt.h"
 #include "config/opt/value/operator.h"
@@ -27,17 +28,6 @@ struct clause {
 	bool is_equality;
 	unsigned joined_by; /* AND, OR, or 0 for the last clause. */
 };
-
-static struct bk_bytes
-trim(const char *start, const char *end)
-{
-	while (start < end && isblank((uint8_t)*start))
-		start++;
-	while (start < end && isblank((uint8_t)end[-1]))
-		end--;
-	return (
-	    (struct bk_bytes){(const uint8_t *)start, (size_t)(end - start)});
-}
 
 static bool
 is_enclosed(struct bk_bytes text, uint8_t quote)
@@ -119,8 +109,8 @@ take_clause(const char **text)
 	     *end != '\0' && (joiner = joiner_at(end)) == NULL;)
 		end++;
 	*text = joiner != NULL ? end + strlen(joiner->text) : end;
-	return ((struct clause){trim(start, end), trim(start, sign),
-	    trim(value, end),
+	return ((struct clause){trim_blanks(start, end),
+	    trim_blanks(start, sign), trim_blanks(value, end),
 	    *sign == '=' && bk_wrong_operator_at(sign) == NULL,
 	    joiner != NULL ? joiner->meaning : 0});
 }
@@ -142,7 +132,7 @@ spelling_quote(struct bk_buf *b)
 static bool
 is_limit(const char *text)
 {
-	struct bk_bytes limit = unquote(trim(text, text + strlen(text)));
+	struct bk_bytes limit = unquote(trim_blanks(text, text + strlen(text)));
 	struct amount amount;
 
 	return (limit.len > 0 && amount_parse(limit, &amount) != AMOUNT_NONE);

@@ -22,7 +22,7 @@ struct unless {
 	struct where *where, *own_where;
 	/* All copies point to the original's flag, and set it at an entry that a condition
 	 * cannot judge. Until then, unless_count() need not test any entry again. */
-	atomic_bool *has_doubts, own_has_doubts;
+	atomic_bool *has_unjudged, own_has_unjudged;
 	/* The number of such entries that were selected, and the first such condition. */
 	int64_t nunjudged;
 	const char *unjudged;
@@ -51,7 +51,7 @@ unless_new(struct bk_opt_list conditions, const struct field_options *o,
 	if (u == NULL)
 		return (NULL);
 	*u = (struct unless){conditions, o, .where = where,
-	    .has_doubts = &u->own_has_doubts};
+	    .has_unjudged = &u->own_has_unjudged};
 	for (size_t i = 0; i < conditions.n; i++) {
 		struct bk_opt_list one = {.values = conditions.values + i,
 		    .n = 1};
@@ -72,7 +72,7 @@ copy(const void *state)
 
 	if (u == NULL)
 		return (NULL);
-	u->has_doubts = model->has_doubts;
+	u->has_unjudged = model->has_unjudged;
 	if (model->where != NULL &&
 	    (u->where = u->own_where = where_ops.copy(model->where)) == NULL) {
 		unless_free(u);
@@ -102,13 +102,14 @@ test_conditions(struct unless *u, struct bk_bytes payload)
 			return (BK_NO_MATCH);
 		if (one == BK_MATCH_FAILED)
 			result = one;
-		if (one == BK_MATCH_NOTED && !*u->has_doubts)
-			*u->has_doubts = true;
+		if (one == BK_MATCH_NOTED && !*u->has_unjudged)
+			*u->has_unjudged = true;
 	}
 	return (result);
 }
 
-/* BK_NO_MATCH of either test wins. Otherwise --where decides, unless it matches. */
+/* Either option can reject an entry. If neither does, a failure or a note of --where takes
+ * precedence over the result of --unless. */
 static enum bk_match
 test(void *state, struct bk_bytes payload)
 {
@@ -148,7 +149,7 @@ unless_explain(struct unless *u, struct bk_bytes payload)
 void
 unless_count(struct unless *u, struct bk_bytes payload, bool warns)
 {
-	for (size_t i = 0; *u->has_doubts && i < u->texts.n; i++) {
+	for (size_t i = 0; *u->has_unjudged && i < u->texts.n; i++) {
 		if (where_ops.test(u->conditions[i], payload) != BK_MATCH_NOTED)
 			continue;
 		if (u->nunjudged++ > 0)

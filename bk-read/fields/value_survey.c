@@ -20,10 +20,11 @@
 
 struct finding {
 	struct condition *condition;
-	/* See value_forms_suspected(). It becomes 0 when a value clears the condition. */
+	/* See value_forms_suspected(). It becomes 0 once a value shows that the condition may be
+	 * meant literally. */
 	unsigned suspected;
-	/* This is the key's first "=", and a later one excludes it. */
-	bool has_rival;
+	/* This is the key's first "=", and a later one contradicts it. */
+	bool has_conflict;
 	bool has_values;
 	bool lists_values;
 	struct string_table counts;
@@ -42,7 +43,7 @@ has_same_key(const struct finding *a, const struct finding *b)
 
 /* Returns whether both conditions are "=" on one key, and no text meets both. */
 static bool
-are_rivals(const struct finding *a, const struct finding *b)
+contradict(const struct finding *a, const struct finding *b)
 {
 	const char *failure;
 
@@ -62,7 +63,7 @@ value_survey_new(const struct where *w, bool lists_values)
 	if ((s = calloc(1, sizeof(*s) + n * sizeof(*s->findings))) == NULL)
 		return (NULL);
 	for (; s->n < n; s->n++) {
-		struct finding *f = &s->findings[s->n], *rival = NULL;
+		struct finding *f = &s->findings[s->n], *earlier = NULL;
 		struct condition *c = where_condition(w, s->n);
 
 		*f = (struct finding){c, .lists_values = lists_values};
@@ -70,11 +71,11 @@ value_survey_new(const struct where *w, bool lists_values)
 			f->suspected = value_forms_suspected(c->value);
 		for (struct finding *e = s->findings; e < f; e++) {
 			f->lists_values &= !has_same_key(e, f);
-			if (rival == NULL && are_rivals(e, f))
-				rival = e;
+			if (earlier == NULL && contradict(e, f))
+				earlier = e;
 		}
-		if (rival != NULL)
-			rival->has_rival = true;
+		if (earlier != NULL)
+			earlier->has_conflict = true;
 	}
 	return (s);
 }
@@ -91,7 +92,7 @@ bool
 value_survey_is_complete(const struct value_survey *s)
 {
 	for (const struct finding *f = s->findings; f < s->findings + s->n; f++)
-		if (f->suspected != 0 || f->has_rival || f->lists_values)
+		if (f->suspected != 0 || f->has_conflict || f->lists_values)
 			return (false);
 	return (true);
 }
@@ -104,7 +105,7 @@ add_value(struct finding *f, struct bk_bytes value)
 	struct string_item *item;
 
 	f->has_values = true;
-	f->has_rival &= !is_array;
+	f->has_conflict &= !is_array;
 	if (is_array || (value_forms_of(value) & f->suspected) != 0)
 		f->suspected = 0;
 	value.len = MIN(value.len, VALUE_BYTES + 1);
@@ -135,14 +136,14 @@ warn_of_form(const struct condition *c)
 }
 
 static void
-warn_of_rivals(const struct finding *first, const struct finding *end)
+warn_of_conflict(const struct finding *first, const struct finding *end)
 {
 	struct bk_buf b = {0};
 
 	(void)bk_buf_printf(&b, "%s~^(", first->condition->key);
 	value_forms_put_literal(&b, first->condition->value);
 	for (const struct finding *f = first + 1; f < end; f++)
-		if (are_rivals(first, f)) {
+		if (contradict(first, f)) {
 			(void)bk_buf_put_u8(&b, '|');
 			value_forms_put_literal(&b, f->condition->value);
 		}
@@ -192,8 +193,8 @@ value_survey_report(struct value_survey *s)
 	for (struct finding *f = s->findings; f < s->findings + s->n; f++) {
 		if (f->has_values && f->suspected != 0)
 			warn_of_form(f->condition);
-		if (f->has_values && f->has_rival)
-			warn_of_rivals(f, s->findings + s->n);
+		if (f->has_values && f->has_conflict)
+			warn_of_conflict(f, s->findings + s->n);
 		if (f->counts.n > 0)
 			list_values(f);
 	}

@@ -122,7 +122,7 @@ is_unread(const struct where *w, size_t i)
 }
 
 /* Tests a value, and the members of an array. One match decides: "=" and "~" hold, and their
- * negations, which accept both kinds of inequality, fail. */
+ * negations fail. */
 static inline enum bk_match
 test_value(struct where *w, size_t i, struct bk_bytes value)
 {
@@ -131,8 +131,7 @@ test_value(struct where *w, size_t i, struct bk_bytes value)
 
 	if (c->kind == COMPARES_NUMBER)
 		return (result);
-	decisive =
-	    (c->accepts & (c->accepts - 1)) != 0 ? BK_NO_MATCH : BK_MATCH;
+	decisive = condition_is_negation(c) ? BK_NO_MATCH : BK_MATCH;
 	while (result != decisive &&
 	    (value = fields_next_member(w->fields, i)).data != NULL) {
 		enum bk_match one = condition_test(c, value, &w->failure);
