@@ -7,8 +7,8 @@
 /* The memory for the results. To initialize the struct, zero it. */
 struct envelope {
 	struct bk_buf unwrapped, without_colours, without_crs;
-	bool
-	    had_colours; /* The last envelope_remove() has removed a colour code. */
+	/* The last envelope_remove() has removed a colour code. */
+	bool had_colours;
 	struct bk_time_context times;
 };
 

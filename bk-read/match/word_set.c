@@ -25,8 +25,8 @@
 /* The table refers to the caller's texts, because a copy would double the memory of a list. */
 struct member {
 	uint32_t hash;
-	uint32_t
-	    number; /* The text's index plus 1, or 0 if the place is free. */
+	/* The text's index plus 1, or 0 if the place is free. */
+	uint32_t number;
 };
 
 struct word_set {

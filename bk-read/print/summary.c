@@ -22,7 +22,8 @@ static_assert(UNIT_PLACE + EXPONENT_MAX + (CARRY_LIMBS + 1) * LIMB_DIGITS <=
 	DECIMAL_DIGITS,
     "a sum fits a decimal");
 
-/* A bucket's distance from ZERO_BUCKET has its exponent and then its digits. */
+/* A rounded value's bucket is ZERO_BUCKET + sign * (DECADE * biased exponent + digits), so the
+ * buckets have the order of their values. */
 #define BUCKET_DIGITS 3
 #define DECADE 1000
 #define ZERO_BUCKET ((2 * EXPONENT_MAX + 2) * DECADE)

@@ -1,9 +1,4 @@
-/*
- * summary.h - the sum, extremes and percentiles of some numbers, in bounded memory.
- *
- * Nothing in a summary depends on the order of its numbers. Two summaries therefore merge
- * without loss, by adding their counts and counters and keeping the outer extremes.
- */
+/* summary.h - the sum, extremes and percentiles of some numbers, in bounded memory. */
 #ifndef READ_SUMMARY_H
 #define READ_SUMMARY_H
 
@@ -24,10 +19,10 @@ enum figure {
 /* A zeroed summary is empty. */
 struct summary {
 	int64_t count;
-	struct counters
-	    limbs; /* The sum, in groups of digits without carries. */
-	struct counters
-	    buckets;            /* How often each rounded value has occurred. */
+	/* The sum, in groups of digits without carries. */
+	struct counters limbs;
+	/* How often each rounded value has occurred. */
+	struct counters buckets;
 	struct number min, max; /* Their digits are allocated. */
 };
 
@@ -37,7 +32,7 @@ bool summary_accepts(const struct number *n);
 bool summary_add(struct summary *s, const struct number *n);
 /* Returns about how many bytes the summary and its allocations take. */
 size_t summary_size(const struct summary *s);
-/* Ends the adding. */
+/* Prepares for summary_figure(). No number may be added later. */
 void summary_finish(struct summary *s);
 /* Computes a figure of a finished summary. An empty one has only a sum, so the result is
  * false for its other figures. */

@@ -142,6 +142,7 @@ summarize_value(struct tally *t, const struct output *out,
 		(void)key_survey_add(t->stats_key, payload);
 	if (!stats_parse(&t->stats, value, is_unread, &amount))
 		return;
+	/* With --stats, an item's count is the index of its row in t->stats, plus 1. */
 	if ((item = find_item(t)) != NULL && item->count == 0)
 		item->count = (int64_t)t->stats.nrows + 1;
 	if (item != NULL &&

@@ -171,7 +171,7 @@ format_time(struct rows *r, const struct tally_row *row)
 	if (!r->has_times)
 		return;
 	bk_local_time(row->start, every % 1000 != 0, r->time);
-	/* Figures need the columns of the offset, and of seconds that are always 0. */
+	/* To leave space for the figures, omit the UTC offset, and seconds that are always 0. */
 	if (r->has_figures && r->format == format_chart)
 		r->time[strlen(r->time) -
 		    strlen(every % MINUTE_MS == 0 ? ":00+00:00" : "+00:00")] =

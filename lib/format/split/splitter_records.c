@@ -255,7 +255,7 @@ find_rest_of_trace(struct bk_splitter *c)
 	return (joining != BK_LINE_WAITS);
 }
 
-/* Decide whether a container's line, after which the offset `next` follows, ends the open record.
+/* Decide whether a container's line ends the open record. The following line begins at `next`.
  * An entry is a contiguous range, so a partial line or a stack trace keeps the lines of the other
  * stream that interrupt it. */
 static enum bk_joining
@@ -289,7 +289,7 @@ judge_wrapped(struct bk_splitter *c, struct bk_container_line *e, size_t next)
 	is_apart = is_written_apart(c, e, r->last_ms);
 	joins_traces =
 	    bk_framing_joins_traces(&c->spec) && l->dater->has_records;
-	/* The state must not change unless the line is taken as judged. */
+	/* Use a copy, because the line may have to wait, or may only interrupt a trace. */
 	t = l->traces[e->stream];
 	if (joins_traces && is_switch)
 		bk_traces_follow(&t, &l->traces[l->last_stream]);

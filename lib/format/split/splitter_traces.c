@@ -292,7 +292,8 @@ bk_splitter_judge(struct bk_splitter *c, struct bk_traces *t,
 		shape = BK_LINE_END;
 	begins_python =
 	    shape == BK_LINE_SURE_HEAD && bk_begins_with(line, "Traceback");
-	/* The weak evidence of a title allows only one object in the message. */
+	/* A head in a dated line is only a guess, so the message may quote only one object, as it
+	 * may among JSON lines. */
 	if (shape == BK_LINE_OBJECT && has_head_in_title(c, t))
 		p->has_head = p->follows_object = true;
 	if (is_frame(shape)) {
