@@ -121,6 +121,7 @@ explain_selection(struct sources *all)
 	(void)output_flush(all->printer.out);
 	if (run->o->unless != NULL)
 		unless_report(run->o->unless);
+	output_warn_unread(all->printer.out, run->o);
 	if (run->format_keys != NULL)
 		key_survey_warn(run->format_keys,
 		    "option -o: the selection of entries");

@@ -47,8 +47,16 @@ is_dash(struct bk_bytes word)
 	return (word.len == 1 && *word.data == '-');
 }
 
+/* The brackets of [::1]:80 belong to the address. */
+static bool
+begins_enclosed_list(struct bk_bytes word)
+{
+	return (*word.data == '"' || *word.data == '(' ||
+	    (*word.data == '[' && !bk_contains(word, "]:")));
+}
+
 /* Returns the first address of the list that ends with `word`, without the quotes or
- * parentheses around the list. */
+ * brackets around the list. */
 static struct bk_bytes
 first_client(const uint8_t *start, struct bk_bytes word)
 {
@@ -61,10 +69,11 @@ first_client(const uint8_t *start, struct bk_bytes word)
 		word = before;
 	if ((comma = memchr(word.data, ',', word.len)) != NULL)
 		word = between(word.data, comma);
-	if (word.len > 2 && (*word.data == '"' || *word.data == '(')) {
+	if (word.len > 2 && begins_enclosed_list(word)) {
 		word = between(word.data + 1, word.data + word.len);
 		word.len -= word.data[word.len - 1] == '"' ||
-		    word.data[word.len - 1] == ')';
+		    word.data[word.len - 1] == ')' ||
+		    word.data[word.len - 1] == ']';
 	}
 	return (word);
 }

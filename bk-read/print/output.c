@@ -2,6 +2,7 @@
 #include "bk-read/print/output.h"
 
 #include "base/os/clock.h"
+#include "bk-read/fields/skipped_values.h"
 #include "bk-read/journal/short.h"
 #include "bk-read/print/escaper.h"
 #include "bk-read/print/highlight.h"
@@ -48,6 +49,10 @@ struct output {
 	struct short_format short_format;
 	struct fields *fields; /* Finds the options' output_keys, or is NULL. */
 	size_t nkeys;
+	bool has_stats; /* The last key is that of --stats. */
+	/* The tallied entries that have a key of -o beyond a flaw, and the first such key. */
+	int64_t nunread;
+	size_t unread_key;
 	bool in_line; /* The output does not end with a newline. */
 	struct escaper escaper;
 	/* The entry being formatted, for the tokens of --format. */
@@ -160,6 +165,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	else if (!o->tally && out->fields != NULL && isatty(STDOUT_FILENO))
 		out->escaper.scope = ESCAPES_FIELDS;
 	out->nkeys = o->output_keys.n;
+	out->has_stats = o->stats != NULL;
 	out->printer = o->printer;
 	out->printer.value = value_of;
 	out->printer.members = put_members;
@@ -237,6 +243,35 @@ put_entry(struct output *out, struct bk_buf *b)
 	    out, b));
 }
 
+static bool
+is_key_unread(const struct output *out, size_t key)
+{
+	return (out->values[key].data == NULL &&
+	    fields_unread_line(out->fields, key).data != NULL);
+}
+
+/* An entry whose key is unread lands in the row of the entries without that key. */
+static void
+count_unread(struct output *out)
+{
+	if (out->has_stats && out->values[out->nkeys - 1].data == NULL)
+		return;
+	for (size_t i = 0; i < out->nkeys; i++)
+		if (is_key_unread(out, i)) {
+			if (out->nunread++ == 0)
+				out->unread_key = i;
+			return;
+		}
+}
+
+void
+output_warn_unread(const struct output *out, const struct options *o)
+{
+	if (out->nunread > 0)
+		skipped_values_warn_unread(out->has_stats ? "stats" : "tally",
+		    out->nunread, o->output_keys.values[out->unread_key]);
+}
+
 int
 output_render(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b)
@@ -249,6 +284,7 @@ output_render(struct output *out, const struct bk_read_entry *e,
 	    (out->printer.format != NULL && put_entry(out, b) == -1))
 		return (-1);
 	escaper_end_row(&out->escaper, b);
+	count_unread(out);
 	return (1);
 }
 
@@ -257,8 +293,7 @@ output_stats_value(const struct output *out, bool *is_unread)
 {
 	size_t key = out->nkeys - 1;
 
-	*is_unread = out->values[key].data == NULL &&
-	    fields_unread_line(out->fields, key).data != NULL;
+	*is_unread = is_key_unread(out, key);
 	return (out->values[key]);
 }
 

@@ -22,6 +22,8 @@ bool output_put(struct output *out, const struct bk_read_entry *e,
  * if --journal hides the entry, or -1 when out of memory. */
 int output_render(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b);
+/* Warns if entries that output_render() has seen have a key of -o beyond a flaw in JSON. */
+void output_warn_unread(const struct output *out, const struct options *o);
 /* With --stats, returns its key's value in the entry that output_render() has just seen.
  * Sets *is_unread if the value is absent because the key lies beyond a flaw in JSON. */
 struct bk_bytes output_stats_value(const struct output *out, bool *is_unread);
