@@ -377,7 +377,7 @@ run_until() {
 }
 
 @test "bk-queues(7) example: a failed message is delivered again" {
-	has_displays bk-queues.7 7
+	has_displays bk-queues.7 8
 	display bk-queues.7 'The rule' >printed
 	commands <printed >script
 	run -0 --separate-stderr bash -e script
@@ -399,6 +399,14 @@ run_until() {
 	bash -e script
 	[ "$(hub-sub --list -J | jq .per_topic | xargs)" = '3 3' ]
 	[ "$(hub-sub -s accounts --peek customer.17)" = opened ]
+}
+
+@test "bk-queues(7) example: the urgent job overtakes an older one" {
+	display bk-queues.7 Priorities >printed
+	commands <printed >script
+	run -0 --separate-stderr bash -e script
+	[ "$output" = "$(grep -v '^\$ ' printed)" ]
+	[ "${lines[*]}" = 'password reset newsletter' ]
 }
 
 @test "bk-queues(7) example: only a seek before the oldest job repeats finished ones" {
