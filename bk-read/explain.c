@@ -100,17 +100,17 @@ explain_where(struct sources *all)
 	size_t n = MIN(run->n, SAMPLED_LOGS);
 	bool lists_values = isatty(STDERR_FILENO) && run->o->skip == 0;
 	struct sample *sample;
+	bool has_unread_key;
 
 	(void)output_flush(all->printer.out);
-	/* A sample would wrongly report that such entries lack the key. */
-	if (where_report(run->o->where))
-		return;
+	has_unread_key = where_report(run->o->where);
 	if (!has_searched || run->nread > 0 || !bk_log_shows(BK_LOG_WARNING) ||
 	    (sample = sample_new(run->o, lists_values)) == NULL)
 		return;
 	for (size_t i = 0; i < n; i++)
 		sample_add(sample, &all->items[i * run->n / n]->select);
-	sample_finish(sample);
+	/* A key beyond a flaw in JSON would wrongly be reported as missing. */
+	sample_finish(sample, !has_unread_key);
 }
 
 void

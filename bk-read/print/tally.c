@@ -204,8 +204,10 @@ finish_stats(struct tally *t)
 	size_t n = 0;
 
 	stats_finish(&t->stats, t->run->o->stats);
-	key_survey_warn(t->stats_key,
-	    "option --stats: the selection of entries");
+	/* A key beyond a flaw in JSON would wrongly be reported as missing. */
+	if (t->stats.nunread == 0)
+		key_survey_warn(t->stats_key,
+		    "option --stats: the selection of entries");
 	for (size_t i = 0; i < t->counts.n; i++)
 		if (stats_summary(&t->stats, (size_t)items[i].count - 1) !=
 		    NULL)

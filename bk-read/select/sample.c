@@ -147,7 +147,7 @@ sample_add(struct sample *s, const struct selection *source)
 }
 
 void
-sample_finish(struct sample *s)
+sample_finish(struct sample *s, bool warns_of_keys)
 {
 	char subject[128];
 
@@ -155,7 +155,8 @@ sample_finish(struct sample *s)
 	    "no entries match, and a sample of %" PRId64
 	    " of the period's entries",
 	    s->nentries);
-	key_survey_warn(s->keys, subject);
+	if (warns_of_keys)
+		key_survey_warn(s->keys, subject);
 	value_survey_report(s->values);
 	sample_free(s);
 }

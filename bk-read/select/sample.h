@@ -10,7 +10,7 @@ struct sample;
 struct sample *sample_new(const struct options *o, bool lists_values);
 /* Reads some entries of a source, unless they cannot change the warnings. Errors are ignored. */
 void sample_add(struct sample *s, const struct selection *source);
-/* Warns of missing keys and of conditions that look mistaken, and frees the sample. */
-void sample_finish(struct sample *s);
+/* Warns of conditions that look mistaken, and optionally of missing keys. Frees the sample. */
+void sample_finish(struct sample *s, bool warns_of_keys);
 
 #endif

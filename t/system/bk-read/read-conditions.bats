@@ -136,6 +136,12 @@ on_terminal() { script -qec "bk-read ${*@Q} $log" /dev/null </dev/null | tr -d '
 	[[ $output = *"lacks the key 'stauts'"* && ${#lines[@]} = 1 ]]
 }
 
+@test "a flawed entry does not hide the warning about a pattern" {
+	store '{"a":oops,"path":"/api/a"}' '{"path":"/api/b"}'
+	run -0 bk-read --where 'path=/api/*' "$log"
+	[[ $output = *'could not judge 1 entry '*'compares literal text'* && ${#lines[@]} = 2 ]]
+}
+
 @test "with --cursor, only a run that has new entries warns about a pattern" {
 	store_requests
 	run -0 bk-read --where status=5xx --cursor cursor "$log"

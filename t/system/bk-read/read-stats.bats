@@ -136,6 +136,8 @@ selects() {
 	at 10 '{"t":1,"cut":"of' '{"a":oops,"t":5}' '{"a":oops}' '{"t":3}'
 	prints '2 4 1 2 1 3 3 3' web
 	[[ $stderr = *'--stats: could not judge 1 entry '* && ${#stderr_lines[@]} = 1 ]]
+	prints '0 0 - - - - - -' --grep '"t":5' web
+	[[ $stderr = *'--stats: could not judge 1 entry '* && ${#stderr_lines[@]} = 1 ]]
 }
 
 @test "a terminal gets titles, and bars for p99" {
