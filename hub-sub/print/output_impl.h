@@ -20,10 +20,12 @@
 #include "hub-sub/print/output.h"
 #include "loop/core/fine_timer.h"
 #include "tool/async_stdout.h"
+#include "tool/read_watch.h"
 
 #include <bsd/sys/queue.h>
 
 #define POLL_MIN (1 * BK_MS)
+#define POLL_MAX (100 * BK_MS)
 
 /* A message in the output that has not been acknowledged yet. */
 struct pending_message {
@@ -59,6 +61,11 @@ struct output_pipe {
 	int64_t
 	    first_poll; /* The delay in ns after a write that suits the reader. */
 	uint64_t polls; /* since the last write to the empty pipe */
+	/* Reports each read until is_bulk or reads_singly is set. May be NULL. */
+	struct bk_read_watch *watch;
+	size_t reports;   /* since the reader was at `read` */
+	bool has_reports; /* The kernel supports the watch. */
+	bool has_counted; /* The reports of one write have been evaluated. */
 };
 
 struct output {
@@ -144,22 +151,14 @@ output_track(struct output *o, struct topic *t, uint64_t id, size_t len)
 		    (struct pending_message){t, id, start, start + len};
 }
 
-/* Poll the consumer after `delay` ns, and then at growing intervals. */
-static inline void
-output_poll_after(struct output *o, int64_t delay)
-{
-	o->pause = delay;
-	if (delay < POLL_MIN) {
-		bk_timer_stop(o->poll_timer);
-		bk_fine_timer_set(o->fine_timer, delay);
-	} else {
-		bk_timer_set(o->poll_timer, delay);
-	}
-}
-
 /* output_pipe.c */
 
 void output_pipe_init(struct output *o);
+/* Poll the consumer after `delay` ns, and then at growing intervals. If the reads from a
+ * pipe are reported, the next report replaces those polls. */
+void output_poll_after(struct output *o, int64_t delay);
+/* Collect the reports of reads. Call this before measuring the pipe, so that none is missed. */
+void output_pipe_take_reports(struct output *o);
 /* Return the delay with which a series of polls begins, in ns. */
 int64_t output_pipe_first_poll(const struct output *o);
 /* This function is a member of struct bk_async_stdout_events. */

@@ -21,11 +21,17 @@
 #define BULK_BYTES (64 << 10)
 /* A program that reads ahead asks for at least this many bytes at once. */
 #define READ_AHEAD_MIN 512
+/* A program that reads ahead causes fewer reports than this for one write. */
+#define COUNTED_BYTES_MIN 8
+/* Reads of the empty pipe and the reader's exit add up to this many reports. */
+#define EXTRA_REPORTS 4
 /* The limits of the delay between a write and the first poll. */
 #define FIRST_POLL_MIN (BK_MS / 50)
 #define FIRST_POLL_MAX (16 * BK_MS)
 /* That delay grows if a write needs more polls than this. */
 #define POLLS_EXPECTED 3
+/* While reads are reported, a poll can only find the output of another writer. */
+#define POLL_REPORTED BK_SECOND
 
 void
 output_pipe_init(struct output *o)
@@ -55,16 +61,58 @@ last_start(const struct output *o)
 	return (output_pending(o, o->count - 1)->start);
 }
 
-int64_t
-output_pipe_first_poll(const struct output *o)
+/* Return true if further output depends on the next read. */
+static bool
+is_read_awaited(const struct output *o)
 {
 	const struct output_pipe *p = &o->pipe;
 	const bool delays_others =
 	    !p->is_bulk && o->count > 0 && p->write_end < last_start(o);
 
-	if (p->has_fixed_window || o->finishing || delays_others)
-		return (p->first_poll);
-	return (MAX(p->first_poll, POLL_MIN));
+	return (p->has_fixed_window || o->finishing || delays_others ||
+	    (o->options->adaptive && p->watch != NULL));
+}
+
+int64_t
+output_pipe_first_poll(const struct output *o)
+{
+	return (MAX(o->pipe.first_poll, is_read_awaited(o) ? 0 : POLL_MIN));
+}
+
+void
+output_poll_after(struct output *o, int64_t delay)
+{
+	const struct output_pipe *p = &o->pipe;
+
+	o->pause = delay;
+	if (p->watch != NULL) {
+		/* In a steady stream, one poll covers many reads. */
+		const bool wants = is_read_awaited(o) || delay > POLL_MIN;
+		const bool has_deadline =
+		    o->finishing && o->give_up != BK_FOREVER;
+
+		bk_read_watch_want(p->watch, wants);
+		if (wants && p->has_reports)
+			delay = has_deadline ? POLL_MAX : POLL_REPORTED;
+		else if (wants && p->read == 0)
+			delay = MAX(delay, FIRST_POLL_MAX);
+	}
+	if (delay < POLL_MIN) {
+		bk_timer_stop(o->poll_timer);
+		bk_fine_timer_set(o->fine_timer, delay);
+	} else {
+		bk_timer_set(o->poll_timer, delay);
+	}
+}
+
+void
+output_pipe_take_reports(struct output *o)
+{
+	struct output_pipe *p = &o->pipe;
+
+	if (p->watch != NULL)
+		p->reports += bk_read_watch_take(p->watch);
+	p->has_reports |= p->reports > 0;
 }
 
 /* Called when the pipe is found empty. Poll sooner next time if the first poll sufficed,
@@ -92,13 +140,18 @@ plan_write(struct output *o)
 	p->polls = 0;
 	if (!p->is_bulk && output_pending(o, 0)->start == p->read)
 		p->singly_end = MIN(p->read + READ_AHEAD_MIN, p->write_end);
+	if (!p->has_counted)
+		output_pipe_take_reports(o);
+	p->reports = 0;
 	if (grows)
 		p->batch *= 2;
 	p->is_bulk |=
 	    n >= BULK_MESSAGES || p->write_end - p->read >= BULK_BYTES;
-	/* Only an early poll sees a fast shell loop within the first bytes. */
+	/* Without reports, only an early poll sees a fast shell loop in the first bytes. */
 	output_poll_after(o,
-	    grows ? FIRST_POLL_MIN : output_pipe_first_poll(o));
+	    grows && !p->has_reports && !p->reads_singly ?
+		FIRST_POLL_MIN :
+		output_pipe_first_poll(o));
 }
 
 size_t
@@ -132,6 +185,25 @@ has_stopped_early(const struct output *o, uint64_t taken)
 	    bk_async_stdout_holds_own_output(o->stream));
 }
 
+/* Return true if the reader has needed one read for each new byte, which shows the shell
+ * even if it is too fast for a poll. Only one write is evaluated, so that a reader which
+ * keeps trying the empty pipe has no further chance to match. */
+static bool
+has_read_bytewise(struct output *o, uint64_t taken)
+{
+	struct output_pipe *p = &o->pipe;
+	const uint64_t bytes = taken - p->read;
+
+	if (p->watch == NULL || p->has_counted || bytes < COUNTED_BYTES_MIN)
+		return (false);
+	p->has_counted = true;
+	output_pipe_take_reports(o);
+	bk_read_watch_stop_counting(p->watch);
+	/* The report of the last read may still be under way. */
+	return (p->reports + 1 >= bytes &&
+	    (taken < written(o) || p->reports <= bytes + EXTRA_REPORTS));
+}
+
 void
 output_pipe_note_read(struct output *o, uint64_t taken)
 {
@@ -142,11 +214,18 @@ output_pipe_note_read(struct output *o, uint64_t taken)
 	p->polls++;
 	if (taken == p->read)
 		return;
-	p->reads_singly = p->reads_singly || has_stopped_early(o, taken);
+	p->reads_singly = p->reads_singly || has_stopped_early(o, taken) ||
+	    has_read_bytewise(o, taken);
 	p->confirmed = p->reads_singly || output_pending(o, 0)->end == taken ?
 	    taken :
 	    p->read;
 	p->read = taken;
+	p->reports = 0;
+	/* Polls are cheaper than a report for each byte, or for each part of a long backlog. */
+	if (p->reads_singly || p->is_bulk) {
+		bk_read_watch_free(p->watch);
+		p->watch = NULL;
+	}
 	if (taken == written(o))
 		adapt_first_poll(p);
 }

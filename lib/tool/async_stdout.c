@@ -343,6 +343,12 @@ bk_async_stdout_end_recall(struct bk_async_stdout *o)
 	drop_written(o, (size_t)n);
 }
 
+int
+bk_async_stdout_own_pipe(const struct bk_async_stdout *o)
+{
+	return (o->own);
+}
+
 int64_t
 bk_async_stdout_written(const struct bk_async_stdout *o)
 {

@@ -97,5 +97,7 @@ int bk_async_stdout_sync(struct bk_async_stdout *o);
 [[noreturn]] void bk_end_by_signal(int signo);
 /* Terminate with SIGPIPE, as a filter does when its reader exits. */
 [[noreturn]] void bk_end_by_sigpipe(void);
+/* Return a descriptor of the output pipe that no other process shares, or -1. */
+int bk_async_stdout_own_pipe(const struct bk_async_stdout *o);
 
 #endif

@@ -223,3 +223,14 @@ consumes_in_two_reads() {
 	await a
 	[ ! -s a.log ]
 }
+
+# bats test_tags=quick
+@test "a shell loop that is too fast for every poll repeats nothing" {
+	minimal_region
+	sub -s x -c 0 t
+	seq -f %0300g 100 | hub-pub t
+	read_and_exit 602 'read -r a; read -r b'
+	lag_is 98
+	read_and_exit 602 'head -n 2'
+	lag_is 98
+}
