@@ -12,6 +12,8 @@
 
 #define ROUND_PAUSE (100 * BK_MS)
 #define QUERIES_MAX 64
+/* A topic whose messages this process still holds is queried once in this many rounds. */
+#define HELD_ROUNDS 10
 
 struct drain {
 	struct session *session;
@@ -19,6 +21,7 @@ struct drain {
 	/* The topics to query in this round, and in the next one. */
 	STAILQ_HEAD(, topic) now, later;
 	unsigned queries; /* queries that await a response */
+	unsigned rounds;
 	struct bk_timer *timer;
 };
 
@@ -55,6 +58,15 @@ on_position(void *arg, enum bk_status status,
 	continue_round(t->session->drain);
 }
 
+/* A held message keeps the lag above 0, unless a seek has skipped it. One reference is
+ * that of drain_expect(). */
+static bool
+is_worth_query(const struct drain *d, const struct topic *t)
+{
+	return (t->base.sub != NULL && t->tracker == NULL &&
+	    (t->busy == 1 || d->rounds % HELD_ROUNDS == 0));
+}
+
 static void
 continue_round(struct drain *d)
 {
@@ -63,7 +75,7 @@ continue_round(struct drain *d)
 	while (
 	    d->queries < QUERIES_MAX && (t = STAILQ_FIRST(&d->now)) != NULL) {
 		STAILQ_REMOVE_HEAD(&d->now, drains);
-		if (t->base.sub != NULL && t->tracker == NULL &&
+		if (is_worth_query(d, t) &&
 		    bk_hub_query_position(t->base.sub, on_position, t) == 0)
 			d->queries++;
 		else
@@ -84,6 +96,7 @@ begin_round(void *arg)
 
 	if (d->session->ending)
 		return;
+	d->rounds++;
 	STAILQ_CONCAT(&d->now, &d->later);
 	continue_round(d);
 }
