@@ -5,6 +5,7 @@
  */
 #include "bk-read/fields/fields_impl.h"
 
+#include "base/text/prefix.h"
 #include "bk-read/fields/priority.h"
 
 #include <ctype.h>
@@ -147,8 +148,25 @@ take_object(struct scan *s, const uint8_t *p, struct bk_bytes pair)
 	return (s->end);
 }
 
+/* Returns whether a value can end before `p`. */
+static inline bool
+is_boundary(const struct scan *s, const uint8_t *p)
+{
+	return (p == s->end || (classes[*p] != ORDINARY && *p != '=') ||
+	    *p == ',' || *p == ';' || *p == ':' || *p == '.');
+}
+
+/* Returns whether the quote at `p` ends a word, and the one at `close` opens a value, as
+ * in: 5" disk="a" */
+static bool
+is_stray_quote(const struct scan *s, const uint8_t *p, const uint8_t *close)
+{
+	return (close[-1] == '=' && !is_boundary(s, close + 1) &&
+	    p > s->f->line.data && (isalnum(p[-1]) || p[-1] == '\''));
+}
+
 /* Reads a quoted text that is not a value. A quote that is never closed is ordinary text, and
- * so is one that only the first key of an object would close. */
+ * so is one that only the start of a value or of an object's first key would close. */
 static const uint8_t *
 take_string(struct scan *s, const uint8_t *p)
 {
@@ -159,15 +177,9 @@ take_string(struct scan *s, const uint8_t *p)
 		s->lacks_quote = true;
 		return (s->is_cut ? s->end : p + 1);
 	}
-	return (is_object(s, close - 1) ? p + 1 : close + 1);
-}
-
-/* Returns whether a value can end before `p`. */
-static inline bool
-is_boundary(const struct scan *s, const uint8_t *p)
-{
-	return (p == s->end || (classes[*p] != ORDINARY && *p != '=') ||
-	    *p == ',' || *p == ';' || *p == ':' || *p == '.');
+	if (is_object(s, close - 1) || is_stray_quote(s, p, close))
+		return (p + 1);
+	return (close + 1);
 }
 
 /* `value` is an unquoted value so far, with all its brackets closed. Returns whether the
@@ -225,16 +237,24 @@ take_unquoted(struct scan *s, const uint8_t *p, struct bk_bytes *value)
 	return (p);
 }
 
-/* Reads a value in single quotes, and the pairs inside it. The apostrophe of "can't" does not
- * close the value. */
+/* The apostrophe of "can't" closes no value. auditd's UID= directly follows a closing quote
+ * if the line has lost its GROUP_SEPARATOR. */
+static bool
+is_closing_apostrophe(const struct scan *s, const uint8_t *p)
+{
+	return (*p == '\'' &&
+	    (p + 1 == s->end || !(isalnum(p[1]) || p[1] > '~') ||
+		bk_begins_with(between(p + 1, s->end), "UID=")));
+}
+
+/* Reads a value in single quotes, and the pairs inside it. */
 static const uint8_t *
 take_single_quoted(struct scan *s, const uint8_t *p, struct bk_bytes name)
 {
 	const uint8_t *start = ++p;
 	struct scan inner;
 
-	while (p < s->end &&
-	    (*p != '\'' || (p + 1 < s->end && (isalnum(p[1]) || p[1] > '~'))))
+	while (p < s->end && !is_closing_apostrophe(s, p))
 		p += *p == '\\' && p + 1 < s->end ? 2 : 1;
 	offer_pair(s, s->rank, name, SPELLING_LOGFMT, between(start, p));
 	if (!s->is_quoted) {
@@ -273,6 +293,9 @@ take_value(struct scan *s, const uint8_t *p, struct bk_bytes name)
 	struct bk_bytes value;
 	const uint8_t *end;
 
+	/* Ruby, Perl and PHP print a member of a hash as "key"=>value, which is no pair. */
+	if (first == '>' && (p[-2] == '"' || p[-2] == '\''))
+		return (p);
 	s->has_pairs = true;
 	if (first == '\'')
 		return (take_single_quoted(s, p, name));

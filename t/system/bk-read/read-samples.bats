@@ -34,3 +34,19 @@ setup() {
 	has "10.0.0.9 - [10.0.0.1, 10.0.0.2] $rest" 10.0.0.1 client
 	has "[::1]:4711 $rest" '[::1]:4711' client
 }
+
+@test "the members of a Ruby or Perl hash are not pairs" {
+	has 'status=200 params={"id"=>"7", "status"=>"open x=1"} view=4' '200|||4' status id x view
+	has "status=200 args { 'status'=>3 }" 200 status
+	has 'op=>3 "k"=">3"' '>3|>3' op k
+}
+
+@test "a stray quote at the end of a word hides no pair" {
+	has 'no 5" disk status=500 id="a b"' '500|a b' status id
+	has "msg='avc: cmdline=\"sh -c 'x'\" tclass=service exe=\"/bin/sh\"'" service tclass
+	has 'got b"x status=1 YQ==" id="a"' '|a' status id
+}
+
+@test "an audit record that has lost its group separator keeps its result" {
+	has "msg='op=login res=failed'UID=\"root\" AUID=\"unset\"" 'failed|unset' res AUID
+}
