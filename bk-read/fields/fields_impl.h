@@ -14,7 +14,7 @@
 enum rank {
 	RANK_NONE,
 	RANK_OBJECT, /* A JSON object that follows "=" or does not end the line. */
-	RANK_INNER_PAIR, /* A pair in single quotes, or after the flaw of an object. */
+	RANK_INNER_PAIR, /* A pair in single quotes or brackets, or after an object's flaw. */
 	RANK_PAIR,
 	RANK_ACCESS,
 	RANK_FINAL_OBJECT,

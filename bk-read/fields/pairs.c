@@ -41,6 +41,8 @@ struct scan {
 	const uint8_t *value_end;
 	enum rank rank;
 	bool has_pairs;
+	bool
+	    is_bracketed; /* A key has followed a bracket that is still open. */
 	bool is_quoted;   /* The text is the inside of single quotes. */
 	bool lacks_quote; /* No further double quote is closed. */
 	/* The scan is in an object that is never closed, where a further object is only a part.
@@ -103,9 +105,10 @@ skip_unwanted(const struct scan *s, const uint8_t *p)
 }
 
 static inline void
-offer_pair(const struct scan *s, enum rank rank, struct bk_bytes name,
-    enum spelling spelling, struct bk_bytes value)
+offer_pair(const struct scan *s, struct bk_bytes name, enum spelling spelling,
+    struct bk_bytes value)
 {
+	enum rank rank = s->is_bracketed ? RANK_INNER_PAIR : s->rank;
 	struct fields *f = s->f;
 
 	if (!may_be_wanted(f, name))
@@ -122,6 +125,14 @@ is_object(const struct scan *s, const uint8_t *p)
 	return (*p == '{' && !s->is_in_object && json_begins_object(p, s->end));
 }
 
+static bool
+follows_access_line(const struct scan *s, const uint8_t *p)
+{
+	struct bk_bytes values[ACCESS_FIELDS];
+
+	return (access_line_split(between(s->f->line.data, p), 0, values));
+}
+
 /* `pair` is the key whose value is the object, or empty. If the object is never closed, the
  * scan continues after its last complete member: a program may have shortened it. */
 static const uint8_t *
@@ -130,14 +141,15 @@ take_object(struct scan *s, const uint8_t *p, struct bk_bytes pair)
 	bool follows_key = p > s->f->line.data && p[-1] == '=', is_last;
 	const uint8_t *end;
 	struct object o;
+	bool is_final;
 
 	json_object_scan(s->f, &o, between(p, s->end));
 	end = o.scan.flaw == NULL ? o.scan.at : bk_json_object_end(o.text);
 	is_last =
 	    end != NULL ? skip_blanks(end, s->end) == s->end : !s->has_pairs;
-	json_object_offer(s->f, &o,
-	    is_last && !follows_key && !s->is_quoted ? RANK_FINAL_OBJECT :
-						       RANK_OBJECT,
+	is_final = is_last && !follows_key && !s->is_quoted &&
+	    (end != NULL || !follows_access_line(s, p));
+	json_object_offer(s->f, &o, is_final ? RANK_FINAL_OBJECT : RANK_OBJECT,
 	    pair);
 	if (end != NULL)
 		return (end);
@@ -256,7 +268,7 @@ take_single_quoted(struct scan *s, const uint8_t *p, struct bk_bytes name)
 
 	while (p < s->end && !is_closing_apostrophe(s, p))
 		p += *p == '\\' && p + 1 < s->end ? 2 : 1;
-	offer_pair(s, s->rank, name, SPELLING_LOGFMT, between(start, p));
+	offer_pair(s, name, SPELLING_LOGFMT, between(start, p));
 	if (!s->is_quoted) {
 		inner = (struct scan){s->f, p, p, RANK_INNER_PAIR,
 		    .is_quoted = true, .is_in_object = s->is_in_object};
@@ -312,7 +324,7 @@ take_value(struct scan *s, const uint8_t *p, struct bk_bytes name)
 	} else {
 		end = take_unquoted(s, p, &value);
 	}
-	offer_pair(s, s->rank, name, spelling, value);
+	offer_pair(s, name, spelling, value);
 	return (end);
 }
 
@@ -322,6 +334,17 @@ unquote_key(struct fields *f, struct bk_bytes key)
 	if (key.len < 2 || key.data[key.len - 1] != *key.data)
 		return (key);
 	return (unescape(f, bk_json_unquote(key), &f->pair_name));
+}
+
+/* Reads the pair whose key precedes "=". */
+static inline const uint8_t *
+take_pair(struct scan *s, struct bk_bytes key)
+{
+	const uint8_t *p = key.data;
+
+	s->is_bracketed |= p > s->f->line.data && classes[p[-1]] == OPENER;
+	return (take_value(s, p + key.len + 1,
+	    *p == '"' || *p == '\'' ? unquote_key(s->f, key) : key));
 }
 
 /* Returns whether a string looks like the name of a member whose object was not recognized. */
@@ -351,10 +374,7 @@ scan_text(struct scan *s, const uint8_t *p)
 		next = p + 1;
 		if (class == EQUALS) {
 			if (key != NULL && key < p)
-				next = take_value(s, next,
-				    *key == '"' || *key == '\'' ?
-					unquote_key(s->f, between(key, p)) :
-					between(key, p));
+				next = take_pair(s, between(key, p));
 			key = outer_key = NULL;
 		} else if (class == BLANK) {
 			if (s->has_pairs)
@@ -368,6 +388,7 @@ scan_text(struct scan *s, const uint8_t *p)
 			key = next;
 		} else if (class == CLOSER) {
 			key = outer_key;
+			s->is_bracketed = false;
 		} else if (class == QUOTE) {
 			next = take_string(s, p);
 			if (is_stray_member(s, between(p, next)))

@@ -22,6 +22,7 @@ TOKEN = re.compile(rf'(?P<object>{OBJECT})'
                    rf'|(?<![^ \t\x1d(\[{{])'
                    rf'(?:"(?P<quoted>{INSIDE})"|(?P<key>[^\s="(\[{{]+))='
                    rf'|"{INSIDE}(?P<closed>")?')
+CLOSER = re.compile(r"[)\]}]")
 SINGLE_QUOTED = re.compile(r"'((?:[^'\\]|\\.|'(?=\w))*)'?")
 SEVERITIES = "emerg alert crit err warning notice info debug".split()
 FACILITIES = ("kern user mail daemon auth syslog lpr news uucp cron authpriv ftp ntp "
@@ -77,6 +78,7 @@ class Line:
                        "facility": FACILITIES[int(header[1]) // 8]} if header else {}
         self.final: Container | None = None
         self.access: dict[str, str] = {}
+        self.has_pairs = False
         self.pairs: dict[str, str] = {}
         self.inner: dict[str, str] = {}
         # Each object, the key whose value it is, and its text beyond a flaw.
@@ -89,16 +91,19 @@ class Line:
             self.access = {k: unescape(v) for k, v in parts.items() if v is not None}
 
     def scan(self, text: str, pairs: dict[str, str], in_object: bool = False) -> None:
-        at = 0
+        at, is_bracketed = 0, False
         while token := TOKEN.search(text, at):
+            is_bracketed &= not CLOSER.search(text, at, token.start())
             key = token["key"] or token["quoted"] and unescape(token["quoted"])
             if token["object"]:
                 at = (token.start() + 1 if in_object else
                       self.take_object(text, token.start(), None))
             elif key:
-                pairs[key] = ""
-                pairs[key], at = self.take_value(text, token.end(), key, in_object)
-            elif token["closed"] or in_object and not self.pairs:
+                is_bracketed |= text.endswith(tuple("([{"), 0, token.start())
+                self.has_pairs = True
+                into = self.inner if is_bracketed else pairs
+                into[key], at = self.take_value(text, token.end(), key, in_object)
+            elif token["closed"] or in_object and not self.has_pairs:
                 at = token.end()
             else:
                 at = token.start() + 1
@@ -107,7 +112,8 @@ class Line:
         found = Container(text, start)
         end = found.end or closing_brace(text, start)
         self.objects.append((found, key, "" if found.end else text[found.flaw:]))
-        is_last = not text[end:].strip() if end else not self.pairs
+        is_last = not text[end:].strip() if end else not (
+            self.has_pairs or ACCESS.search(text[:start]))
         if is_last and key is None and text is self.text:
             self.final = found
         if end is None:
@@ -127,8 +133,8 @@ class Line:
         array = Container(text, at) if text.startswith("[", at) else None
         if array and array.end:
             return array.text(text, at), array.end
-        word = re.split(r"[ \t\x1d]", text[at:])[0]
-        return trim(word), at + len(word)
+        word = trim(re.split(r"[ \t\x1d]", text[at:])[0])
+        return word, at + len(word) + text.startswith('"', at + len(word))
 
     def names_of(self, key: str) -> list[tuple[Container, str, str]]:
         """Return each object with each name of the key in it, the strongest first."""

@@ -55,6 +55,17 @@ cannot_judge() {
 	has "a=1' b=2\" c=\"x y\" d=, e=1,2 f=-> h[0]=7 i=x)y" '1|2|x y||1,2|->|7|x)y' a b c d e f 'h[0]' i
 }
 
+@test "the pairs inside brackets count after the line's own" {
+	has 'conn=1 ACCEPT from IP=10.0.0.1:4501 (IP=0.0.0.0:636)' 10.0.0.1:4501 IP
+	has 'SRC=a DST=b PROTO=ICMP [SRC=b DST=c PROTO=UDP SPT=53 ]' 'a|b|ICMP|53' SRC DST PROTO SPT
+	has 'id=1 s=5 n=1 saved User(id=42, x=F(y=1), s=2) n=2' '1|5|2' id s n
+	has '[a=1 b=1] a=2 [c=1] c=2 x < y b=2 b=3' '2|3|2' a b c
+}
+
+@test "an object that is cut off overrides no access field" {
+	has "$access"' "POST / HTTP/1.1" 502 1 {"status":"ok","id":7,"m":"cut s=2' '502|7|' status id s
+}
+
 @test "an object that follows a key or does not end the line overrides no pair or access field" {
 	has 'status=500 body={"status":200,"u":{"id":7}}' '500|200|7|7' status body.status u.id body.u.id
 	has 'body={"status": 200, "m": "x a=1"} status=500' '500|{"status": 200, "m": "x a=1"}|' status body a
