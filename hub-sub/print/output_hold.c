@@ -17,8 +17,8 @@ struct held_run {
 	struct topic *topic;
 	uint64_t last_id;
 	size_t count;
-	uint64_t
-	    end; /* offset in the output stream just after the last message */
+	/* The offset in the output stream just after the last message. */
+	uint64_t end;
 	int64_t due; /* in monotonic ns */
 };
 

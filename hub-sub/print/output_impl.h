@@ -58,8 +58,8 @@ struct output_pipe {
 	bool is_bulk; /* Writes do not wait for an empty pipe. */
 	bool reads_singly;
 	bool has_fixed_window; /* Held messages take up space in the window. */
-	int64_t
-	    first_poll; /* The delay in ns after a write that suits the reader. */
+	/* The delay in ns after a write that suits the reader. */
+	int64_t first_poll;
 	uint64_t polls; /* since the last write to the empty pipe */
 	/* Reports each read until is_bulk or reads_singly is set. May be NULL. */
 	struct bk_read_watch *watch;

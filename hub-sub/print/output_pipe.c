@@ -23,6 +23,8 @@
 #define READ_AHEAD_MIN 512
 /* A program that reads ahead causes fewer reports than this for one write. */
 #define COUNTED_BYTES_MIN 8
+/* It causes at most one fewer than this: a read, a read of the empty pipe, and its exit. */
+#define TINY_BYTES_MIN 4
 /* Reads of the empty pipe and the reader's exit add up to this many reports. */
 #define EXTRA_REPORTS 4
 /* The limits of the delay between a write and the first poll. */
@@ -194,10 +196,14 @@ has_read_bytewise(struct output *o, uint64_t taken)
 	struct output_pipe *p = &o->pipe;
 	const uint64_t bytes = taken - p->read;
 
-	if (p->watch == NULL || p->has_counted || bytes < COUNTED_BYTES_MIN)
+	if (p->watch == NULL || p->has_counted)
 		return (false);
-	p->has_counted = true;
 	output_pipe_take_reports(o);
+	/* A loop may break after a tiny first write, whose count must then be exact. */
+	if (bytes < COUNTED_BYTES_MIN)
+		return (p->read == 0 && bytes >= TINY_BYTES_MIN &&
+		    p->reports >= bytes && p->reports <= bytes + 1);
+	p->has_counted = true;
 	bk_read_watch_stop_counting(p->watch);
 	/* The report of the last read may still be under way. */
 	return (p->reports + 1 >= bytes &&

@@ -234,3 +234,12 @@ consumes_in_two_reads() {
 	read_and_exit 602 'head -n 2'
 	lag_is 98
 }
+
+@test "a shell loop that breaks after a tiny first write repeats nothing" {
+	minimal_region
+	publish_backlog 100
+	read_and_exit 4 'head -n 2'
+	lag_is 100
+	read_and_exit 4 'read -r a; read -r b'
+	lag_is 98
+}
