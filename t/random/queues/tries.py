@@ -57,6 +57,7 @@ class PlannedJob:
     due_ms: int = 0
     id: int | None = None
     events: set[Event] = field(default_factory=set)
+    key_id: int = 0
     letters: set[int] = field(default_factory=set)  # their ids in the dead-letter topic
     disruptions: list[Disruption] = field(default_factory=list)
 
@@ -133,6 +134,7 @@ class Checker:
     def __init__(self, max_tries: int):
         self.max_tries = max_tries
         self.jobs: dict[str, PlannedJob] = {}
+        self.key_owners: dict[tuple[str, int], str] = {}
         self.recent: list[Disruption] = []  # those since the queue was last empty
 
     def add(self, job: PlannedJob) -> None:
@@ -173,14 +175,25 @@ class Checker:
                 self.identify(payload, topic, int(id), tag).events.add(
                     Event(int(ms), kind, worker, int(number)))
 
+    def check_key_id(self, job: PlannedJob, key_id: int) -> None:
+        """The dead letters of a delayed job have one key id, which no other job has."""
+        job.key_id = job.key_id or key_id
+        owner = self.key_owners.setdefault((job.topic, key_id), job.name)
+        job.require(key_id >= 10**15 and (key_id, owner) == (job.key_id, job.name),
+                    f"has a dead letter with the key id {key_id} of {owner}")
+
     def read_letters(self, messages: Iterable[Message]) -> None:
         """These are all dead letters, so one that has vanished is noticed."""
         for job in self.jobs.values():
             job.letters.clear()
         for message in messages:
             headers = message.get("headers", {})
-            job = self.identify(message["payload"], headers.get("dead-topic"),
-                                int(headers.get("dead-id", 0)), headers.get("tag"))
+            id = int(headers.get("dead-id", 0))
+            if (planned := self.jobs.get(message["payload"])) and planned.due_ms:
+                self.check_key_id(planned, id)
+                id = planned.id
+            job = self.identify(message["payload"], headers.get("dead-topic"), id,
+                                headers.get("tag"))
             job.require(headers.get("dead-subscriber") == SUBSCRIBER
                         and headers.get("dead-reason"), f"has the headers {headers}")
             job.letters.add(message["id"])
