@@ -112,7 +112,8 @@ class Scenario:
             for number, plan in enumerate(plans):
                 job = PlannedJob(f"{name}/{number}", self.rng.choice(self.topics),
                                  plan.split(","), self.rng.choice([1, 30, 700]),
-                                 int(time.time() * 1000) + delay_ms)
+                                 int(time.time() * 1000) + delay_ms,
+                                 is_delayed=delay_ms > 0)
                 self.checker.add(job)
                 print(json.dumps({"topic": job.topic, "payload": job.payload,
                                   "headers": {"tag": job.tag}}), file=file)

@@ -55,6 +55,11 @@ class Scenario:
                                      "--listen", f"127.0.0.1:{port}")
                        for n, port in enumerate(region.hub_ports[:count], 1)]
 
+    def count_moves(self) -> int:
+        """A topic has no job ready while its shard moves to another hub."""
+        return sum(log.read_text().count("rebalancing: releasing")
+                   for log in Path().glob("east-h*.log"))
+
     def hub_sub(self, *words: str) -> None:
         self.region.output_of("hub-sub", "-s", "s", *words)
 
@@ -84,7 +89,7 @@ class Scenario:
             raise Failure(f"these jobs started: {starts()}")
 
     def run_episode(self, episode: int) -> None:
-        rng = self.rng
+        rng, moves = self.rng, self.count_moves()
         order = [f"e{episode}.{n}" for n in rng.sample(range(50), rng.randint(2, 6))]
         jobs = {topic: self.publish(topic) for topic in rng.sample(order, len(order))}
         paused, limited = (rng.choice([None, topic]) for topic in rng.sample(order, 2))
@@ -112,7 +117,8 @@ class Scenario:
                 sys.executable, "-B", "-c", LIBRARY, logs[0], str(window), *order)))
         self.await_jobs(logs, [job for t in order if t != paused for job in jobs[t]])
         exempt = {limited} if limited and (window > 1 or has_rival) else set()
-        check_priorities(lines_of(logs[0]), order, max(slots, 1), exempt)
+        if len(self.region.hubs) == 1 or self.count_moves() == moves:
+            check_priorities(lines_of(logs[0]), order, max(slots, 1), exempt)
         if paused:
             self.hub_sub("--resume", paused)
             self.await_jobs(logs, [job for t in order for job in jobs[t]])

@@ -57,6 +57,7 @@ class PlannedJob:
     due_ms: int = 0
     id: int | None = None
     events: set[Event] = field(default_factory=set)
+    is_delayed: bool = False
     key_id: int = 0
     letters: set[int] = field(default_factory=set)  # their ids in the dead-letter topic
     disruptions: list[Disruption] = field(default_factory=list)
@@ -189,7 +190,7 @@ class Checker:
         for message in messages:
             headers = message.get("headers", {})
             id = int(headers.get("dead-id", 0))
-            if (planned := self.jobs.get(message["payload"])) and planned.due_ms:
+            if (planned := self.jobs.get(message["payload"])) and planned.is_delayed:
                 self.check_key_id(planned, id)
                 id = planned.id
             job = self.identify(message["payload"], headers.get("dead-topic"), id,
