@@ -192,7 +192,7 @@ class Checker:
             id = int(headers.get("dead-id", 0))
             if (planned := self.jobs.get(message["payload"])) and planned.is_delayed:
                 self.check_key_id(planned, id)
-                id = planned.id
+                id = planned.id or 0
             job = self.identify(message["payload"], headers.get("dead-topic"), id,
                                 headers.get("tag"))
             job.require(headers.get("dead-subscriber") == SUBSCRIBER
