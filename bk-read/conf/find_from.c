@@ -72,9 +72,10 @@ read_file(const char *path)
 	char *line;
 
 	while (file != NULL && text.more && text.why == NULL) {
-		text.input = (struct bk_bytes){block,
-		    fread(block, 1, sizeof(block), file)};
-		text.more = text.input.len == sizeof(block);
+		size_t len = fread(block, 1, sizeof(block), file);
+
+		text.input = (struct bk_bytes){block, len};
+		text.more = len == sizeof(block);
 		if (ferror(file))
 			break;
 		if ((bytes_read += text.input.len) > (size_t)MIB_MAX << 20)

@@ -139,6 +139,7 @@ reject() {
 	bk-ledger keygen key
 	hub-sub -s worker -c 0 "${seal[@]}" orders
 	hub-pub --delay 1ms -H a=b -m delayed "${seal[@]}" orders
+	wait_until 60 eval '[ "$(hub-sub -s worker --lag orders)" = 1 ]'
 	timeout 60 hub-sub -s worker -c 1 --peek -J "${seal[@]}" orders |
 	    jq -e '.id == 1 and (has("first_id") | not)'
 	for _ in 1 2; do
