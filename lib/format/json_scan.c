@@ -130,6 +130,16 @@ bk_json_unescape(struct bk_bytes text, uint8_t *out)
 	return ((size_t)(to - out));
 }
 
+size_t
+bk_json_escape_length(struct bk_bytes text, size_t *decoded)
+{
+	uint8_t value[4] = {0}, *end = value;
+	size_t len = decode_escape(text.data, text.data + text.len, &end);
+
+	*decoded = (size_t)(end - value);
+	return (len);
+}
+
 /* Like decode_escape(), with the escapes that Go and Python also write. */
 static size_t
 decode_logfmt_escape(const uint8_t *p, const uint8_t *end, uint8_t **out)

@@ -15,6 +15,8 @@ const uint8_t *bk_json_string_end(const uint8_t *quote, const uint8_t *end);
  * text, and return the length. An unpaired surrogate becomes U+FFFD. Web servers write
  * \xNN for quotes, backslashes and unprintable bytes; other unknown escapes are kept. */
 size_t bk_json_unescape(struct bk_bytes text, uint8_t *out);
+/* Return the length of the escape that begins `text`, and set *decoded to that of its value. */
+size_t bk_json_escape_length(struct bk_bytes text, size_t *decoded);
 /* Like bk_json_unescape(), but also decode \a, \v, \' and a non-ASCII \UXXXXXXXX. */
 size_t bk_logfmt_unescape(struct bk_bytes text, uint8_t *out);
 /* Return whether all escapes in a text are those of JSON, with paired surrogates. */

@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "bk-add/writer/record/service.h"
+#include "bk-add/writer/rules/line_rules.h"
 #include "client/name/named_log.h"
 #include "meta/chain/waiter.h"
 #include "meta/ledger/tree.h"
@@ -27,7 +28,8 @@ put(struct bk_buf *out, const char *text)
 }
 
 /* Append this process's command, with the host and the file added to the log
- * name. Append nothing if the name has both already, or if systemd would restart the old command. */
+ * name. Append nothing if the name has both already, if systemd would restart the old command,
+ * or if the command has rules, which may spell out secrets. */
 static int
 put_command(struct bk_buf *out, const struct options *o)
 {
@@ -38,7 +40,8 @@ put_command(struct bk_buf *out, const struct options *o)
 	const char end = BK_WAITER_WORD_END;
 	int failed;
 
-	if ((*host == '\0' && *file == '\0') || service_is_self())
+	if ((*host == '\0' && *file == '\0') || service_is_self() ||
+	    rules_have_omit() || rules_have_mask())
 		return (0);
 	for (char **word = o->argv + 1; *word != NULL; word++)
 		if (strchr(*word, end) != NULL)

@@ -53,7 +53,7 @@ bk_regex_copy(const struct bk_regex *r)
 }
 
 static pcre2_code *
-compile(const char *option, const char *pattern, uint32_t flags)
+compile(const char *option, const char *pattern, int mode, uint32_t flags)
 {
 	PCRE2_UCHAR text[128];
 	size_t offset;
@@ -63,6 +63,9 @@ compile(const char *option, const char *pattern, uint32_t flags)
 
 	if (code == NULL && option != NULL) {
 		(void)pcre2_get_error_message(error, text, sizeof(text));
+		if ((mode & BK_REGEX_SECRET) != 0)
+			bk_usage("option --%s: %s at offset %zu", option,
+			    (char *)text, offset);
 		bk_usage("option --%s: '%s': %s at offset %zu", option, pattern,
 		    (char *)text, offset);
 	}
@@ -76,7 +79,8 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 	    ((mode & BK_REGEX_IGNORE_CASE) != 0 ? PCRE2_CASELESS : 0) |
 	    ((mode & BK_REGEX_UTF) != 0 ? PCRE2_UTF : 0) |
 	    ((mode & BK_REGEX_UCP) != 0 ? PCRE2_UCP : 0);
-	struct bk_regex compiled = {.code = compile(option, pattern, flags)};
+	struct bk_regex compiled = {
+	    .code = compile(option, pattern, mode, flags)};
 	struct bk_regex *r;
 	uint32_t all = 0;
 
@@ -84,8 +88,8 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 		return (NULL);
 	(void)pcre2_pattern_info(compiled.code, PCRE2_INFO_ALLOPTIONS, &all);
 	if ((all & PCRE2_UTF) != 0)
-		compiled.lenient =
-		    compile(option, pattern, flags | PCRE2_MATCH_INVALID_UTF);
+		compiled.lenient = compile(option, pattern, mode,
+		    flags | PCRE2_MATCH_INVALID_UTF);
 	/* PCRE2 uses its interpreter if the system forbids executable memory. A leading verb,
 	 * such as (*UTF), can set options that pcre2_jit_match() ignores. */
 	compiled.is_direct =

@@ -12,6 +12,7 @@ enum {
 	BK_REGEX_UTF = 2, /* Match UTF-8 characters instead of bytes. */
 	BK_REGEX_UCP = 4, /* Use Unicode's classes for \w and \b. */
 	BK_REGEX_UNICODE = BK_REGEX_UTF | BK_REGEX_UCP,
+	BK_REGEX_SECRET = 8, /* A usage error does not quote the expression. */
 };
 
 /* Compile the value of the long option `option`, or exit with a usage error.
