@@ -24,12 +24,14 @@ static struct bk_trust *full, *limited;
 /* A client that uses ZooKeeper directly. */
 static struct meta_client direct;
 
+/* A session timeout of 0 selects the default. */
 static void
-open_client(struct meta_client *c, const char *uri)
+open_client(struct meta_client *c, const char *uri, int64_t session_timeout)
 {
 	meta_client_open(c, loop, uri,
 	    &(struct bk_meta_config){.trust = full,
-		.connect_timeout = META_LIMIT});
+		.connect_timeout = META_LIMIT,
+		.session_timeout = session_timeout});
 }
 
 static void
@@ -37,21 +39,21 @@ await_gate(const struct gate_process *g)
 {
 	struct meta_client c;
 
-	open_client(&c, g->uri);
+	open_client(&c, g->uri, 0);
 	is_int(meta_sync(&c), BK_OK, "the gate serves");
 	meta_client_close(&c);
 }
 
 /* Open a client whose session is at the first gate, and that knows both. */
 static void
-open_at_first(struct meta_client *c)
+open_at_first(struct meta_client *c, int64_t session_timeout)
 {
 	char uri[100];
 
 	(void)snprintf(uri, sizeof(uri), "%s,127.0.0.1:%d", first.uri,
 	    second.port);
 	(void)kill(second.pid, SIGSTOP);
-	open_client(c, uri);
+	open_client(c, uri, session_timeout);
 	is_int(meta_sync(c), BK_OK, "connect");
 	(void)kill(second.pid, SIGCONT);
 }
@@ -81,7 +83,7 @@ test_move(int signo)
 
 	tap_case("a client keeps its session when its gate gets signal %d",
 	    signo);
-	open_at_first(&c);
+	open_at_first(&c, 0);
 	is_int(meta_create(&c, "/lock", "", BK_NODE_EPHEMERAL), BK_OK,
 	    "take a lock");
 	is_int(meta_exists(&c, "/lock", meta_watch(&c)), BK_OK, "set a watch");
@@ -338,7 +340,7 @@ test_order(void)
 	struct meta_client c;
 
 	tap_case("a refusal does not overtake earlier results");
-	open_client(&c, first.uri);
+	open_client(&c, first.uri, 0);
 	for (int i = 0; i < N; i++) {
 		(void)snprintf(path, sizeof(path), "/%0400d", i);
 		meta_begin(&r[i]);
@@ -366,7 +368,8 @@ test_stopped_zookeeper(void)
 
 	tap_case(
 	    "a gate sends clients on while ZooKeeper is down, and recovers");
-	open_at_first(&c);
+	/* The session must outlast the start of Java on a busy machine. */
+	open_at_first(&c, 60 * BK_SECOND);
 	session = bk_meta_session(c.meta);
 	zookeeper_kill(&zookeeper);
 	gate_process_stop(&first, SIGTERM);

@@ -151,8 +151,7 @@ public final class Durable {
 
     /** Reads every ledger to its end and returns the total number of entries. */
     private static long kept(Cluster cluster) throws Exception {
-        BookKeeper client = Clients.connect(cluster, "v3",
-            settings -> settings.setReadEntryTimeout(60));
+        BookKeeper client = Clients.connect(cluster, "v3");
         ExecutorService readers = Executors.newFixedThreadPool(8);
         List<Future<Long>> counts = new ArrayList<>();
         for (long id : new BookKeeperAdmin(client).listLedgers()) {

@@ -53,10 +53,7 @@ public class MixedTest {
 
     @Before
     public void connect() throws Exception {
-        client = Clients.connect(cluster(), "v3", settings -> {
-            settings.setAddEntryTimeout(60);
-            settings.setReadEntryTimeout(60);
-        });
+        client = Clients.connect(cluster(), "v3");
     }
 
     @After

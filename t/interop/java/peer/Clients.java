@@ -17,12 +17,14 @@ public final class Clients {
     private Clients() {
     }
 
-    /** Returns the default client settings for protocol "v2" or "v3". */
+    /** Returns the client settings for protocol "v2" or "v3". */
     public static ClientConfiguration settings(Cluster cluster, String protocol)
             throws IOException {
         ClientConfiguration settings = new ClientConfiguration();
         settings.setMetadataServiceUri(cluster.javaUri());
         settings.setUseV2WireProtocol(protocol.equals("v2"));
+        // The defaults of 5 and 10 s can expire on a busy machine.
+        settings.setAddEntryTimeout(60).setReadEntryTimeout(60).setZkTimeout(60000);
         return settings;
     }
 
@@ -31,7 +33,7 @@ public final class Clients {
         return connect(cluster, protocol, settings -> { });
     }
 
-    /** Connects a client after applying change to the default settings. */
+    /** Connects a client after applying change to its settings. */
     public static BookKeeper connect(Cluster cluster, String protocol,
             Consumer<ClientConfiguration> change) throws Exception {
         ClientConfiguration settings = settings(cluster, protocol);

@@ -246,10 +246,11 @@ public class JavaBookiesTest {
 
     @Test
     public void javaBookiesAreListedAsUpAndWritable() throws Exception {
-        String list = cluster.run(null, "bk-ledger", "bookies").ok().text();
+        // A busy machine can delay a bookie's response beyond the command's timeout.
         for (Bookie bookie : cluster.bookies()) {
-            assertTrue(list, list.lines().anyMatch(line ->
-                line.startsWith(bookie.id() + "\tup\twritable\t")));
+            Wait.until(120, bookie.id() + " is listed as up and writable", () ->
+                cluster.run(null, "bk-ledger", "bookies").ok().text().lines()
+                    .anyMatch(line -> line.startsWith(bookie.id() + "\tup\twritable\t")));
         }
     }
 }

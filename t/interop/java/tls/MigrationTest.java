@@ -61,7 +61,6 @@ public final class MigrationTest {
         broker = Clients.connect(CLUSTER, "v2", settings -> {
             HOST.apply(settings);
             settings.setNettyMaxFrameSizeBytes(PULSAR_FRAME);
-            settings.setAddEntryTimeout(60).setReadEntryTimeout(60);
         });
     }
 
