@@ -18,6 +18,8 @@ char **command_read(const struct bk_program *p, struct options *o, int argc,
  * list of the input files, which ends with NULL. */
 void command_configure(struct options *o, const char *name, const char *file,
     char **files);
+/* Check only the options that describe the input, for a run without a log. */
+void command_configure_input(struct options *o, char **files);
 void options_fini(struct options *o);
 
 /* bk-add uses these steps instead, because it is no shipper and may write to one ledger. */

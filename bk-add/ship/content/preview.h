@@ -1,4 +1,4 @@
-/* preview.h - shows the times that are found in a file, for -n. */
+/* preview.h - shows the times that are found in a file, for -n, and its entries, for --preview. */
 #ifndef ADD_PREVIEW_H
 #define ADD_PREVIEW_H
 
@@ -8,5 +8,7 @@
 /* With --line-time, read `file` from `offset` on, and print its preview. */
 void time_preview_file(const struct bk_framing_spec *spec, struct content *file,
     int64_t offset);
+/* Print the files as they would be stored, and the counts of the rules. Return an exit status. */
+int preview_files(const struct bk_framing_spec *spec, char **paths);
 
 #endif

@@ -82,6 +82,7 @@ struct bk_log_lines {
 	bool is_unsorted;   /* True once the times have stepped back. */
 	bool has_no_later_time; /* True if the buffer has no further time. */
 	bool regex_failed;
+	bool awaits_parts; /* See splitter_parts.h. */
 };
 
 struct bk_splitter {

@@ -9,6 +9,7 @@
 #include "base/log/log.h"
 #include "format/split/line_shape.h"
 #include "format/split/regex.h"
+#include "format/split/splitter_parts.h"
 #include "loop/core/loop.h"
 
 #include <sys/param.h>
@@ -323,6 +324,19 @@ note_envelope(struct bk_record *r, const struct bk_container_line *e)
 	r->partial_streams |= e->is_partial ? e->stream : 0;
 }
 
+void
+bk_splitter_await_parts(struct bk_splitter *c)
+{
+	if (c->log != NULL)
+		c->log->awaits_parts = true;
+}
+
+static bool
+awaits_part(const struct bk_splitter *c)
+{
+	return (c->log->awaits_parts && c->log->record.partial_streams != 0);
+}
+
 bool
 bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
     int64_t *line_ms)
@@ -340,7 +354,8 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 		if (!bk_splitter_line_at(c, r->len, &line) ||
 		    line.len > c->spec.max)
 			return (r->len > 0 &&
-			    (is_flushed || c->eof || line.len > c->spec.max) &&
+			    ((is_flushed && !awaits_part(c)) || c->eof ||
+				line.len > c->spec.max) &&
 			    emit_record(c, cut, line_ms));
 		e = bk_splitter_unwrap(c, line);
 		has_indent = bk_line_is_indented(e.text);
@@ -395,8 +410,9 @@ bk_splitter_recall(struct bk_splitter *c, struct bk_bytes text,
 size_t
 bk_splitter_withheld(const struct bk_splitter *c)
 {
-	return (
-	    c->log != NULL ? MIN(c->log->record.len, bk_buf_len(&c->buf)) : 0);
+	return (c->log != NULL && !awaits_part(c) ?
+		MIN(c->log->record.len, bk_buf_len(&c->buf)) :
+		0);
 }
 
 int64_t

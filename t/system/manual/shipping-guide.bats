@@ -36,7 +36,7 @@ example() {
 }
 
 @test "bk-ship(1) example: the older files are listed, and then stored" {
-	has_displays bk-ship.1 5
+	has_displays bk-ship.1 6
 	echo old | gzip >app.log.1.gz
 	touch -d yesterday app.log.1.gz
 	echo new >app.log
@@ -57,6 +57,12 @@ example() {
 	pattern=$(plain bk-ship.1 | tr -s ' \n' ' ' | grep -oP -- "--multiline='\K[^']*")
 	bk-ship --multiline="$pattern" app app.log
 	[ "$(bk-read -o '%s|' app)" = $'Error: a\n\tat A\nCaused by: b\n\tat B|next|' ]
+}
+
+@test "bk-ship(1) example: the preview lacks the health check and the token" {
+	printf '%s\n' 'GET /healthz' 'GET /?token=abc&x' >app.log
+	example bk-ship.1 --omit >script
+	[ "$(bash -e script)" = 'GET /?token=***&x' ]
 }
 
 @test "bk-shipping(7) example: a dry run prints the times" {

@@ -98,6 +98,15 @@ is_reported() {
 	run -1 is_reported
 }
 
+# bats test_tags=store:local
+@test "the record of a waiting shipper has no expression" {
+	start first bk-ship --plain -F app one.log
+	wait_until 60 has app one
+	start second impatient bk-ship --plain -F --mask hunter2 app "it's two.log"
+	wait_until 60 is_reported
+	[ "$(shippers .fix)" = "kill ${pid[second]}" ]
+}
+
 @test "a handover between two shippers is no problem" {
 	start first bk-ship --plain -F app one.log
 	wait_until 60 has app one

@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# What --omit and --mask do to a file, as bk-ship --preview shows it without a cluster.
+# bats file_tags=quick
+# sanitizers
+
+# shellcheck disable=SC2154 # variables of bats and common.bash
+load ../../../lib/shell/common
+
+setup() {
+	enter_own_folder
+	export BK_CLUSTER=local:$dir/absent
+	token='token=\K[^&"\s]+'
+}
+
+# previews INPUT OUTPUT OPTION...: both texts are formats of printf.
+# shellcheck disable=SC2059
+previews() {
+	printf "$1" >input
+	bk-ship --preview "${@:3}" input >output 2>errors
+	printf "$2" | cmp - output || fail "unexpected preview: $(cat -v output)"
+}
+
+@test "the preview counts the entries of each rule, and keeps a stack trace with its line" {
+	local t='2026-01-01 10:00:00'
+	previews "$t ping\n$t token=ab token=c\n$t ping\n\tat A.b(A.java:1) token=d\n$t ok\n" \
+	    "$t token=** token=*\n$t ping\n\tat A.b(A.java:1) token=*\n$t ok\n" \
+	    --omit ping --omit '' --mask "$token" --mask never
+	diff - errors <<-END
+	1 entry omitted by --omit ping
+	2 entries masked by --mask $token
+	0 entries masked by --mask never
+	END
+	gzip -k input
+	bk-ship --preview --omit ping --mask "$token" input.gz | cmp - output
+	run -66 bk-ship --preview missing
+	[ ! -e absent ]
+}
+
+@test "each mask sees each unmasked line, whatever its bytes" {
+	previews 'token=ab\n' '********\n' --mask 'token=' --mask "$token"
+	previews 'axxb\n\n' 'a**b\n\n' --mask 'x*'
+	previews 'k=ab\r\nping\r\n' 'k=**\r\n' --mask '^k=\K\w+$' --omit 'ping$'
+	previews '\377\0 token=\376a\n' '\377\0 token=**\n' --mask "$token"
+	previews 'k\0=\0a\0b\0\n' 'k\0=\0*\0*\0\n' --mask 'k=\K\w+'
+	previews 'ping\nk=a\nb\0ping\0' 'ping\nk=*\nb\0' -0 --mask 'k=\K[^&]+' --omit ping
+}
+
+@test "the parts of a container's line are one line, and its envelopes stay valid" {
+	local out='2026-01-01T10:00:00Z stdout' err='2026-01-01T10:00:00Z stderr'
+	local end='","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
+	previews "$out P tok\n$err F en=x\n$out P en=a\n$out F b c\n$out P pi\n$out F ng\n" \
+	    "$out P tok\n$err F en=x\n$out P en=*\n$out F * c\n" --container --mask "$token" --omit ping
+	previews "$out P pi\n$err F crash\n$out F ng\n" "$out P pi\n$err F crash\n$out F ng\n" \
+	    --container --omit ping
+	previews '{"log":"token\\u003da\\\\\\ud83d\\ude00\\"é\\n'"$end" \
+	    '{"log":"token\\u003d***************\\"**\\n'"$end" --container --mask "$token" --mask '\xa9'
+	previews '{"log":"a\\"b\\n'"$end" '{"log":"****\\n'"$end" --container --mask '.*'
+	previews "$out F one\n$out P token=a\n" "$out F one\n" --container --mask "$token"
+	grep -q 'withholding the last line' errors
+}
+
+@test "an oversized line is never omitted, and is masked on each side of the cut" {
+	perl -e 'print "ping", "x" x 6000000, "\nnext\n"' >input
+	bk-ship --preview --omit 'ping|x' --mask "$token" input >output
+	[ "$(tr -s 'x*' <output)" = 'pingx*x' ]
+	[ "$(tr -cd '*' <output | wc -c)" = 2048 ]
+}
+
+@test "a failing expression masks the whole line, and no diagnostic quotes an expression" {
+	local line=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaa-b costly='(*NO_JIT)(*LIMIT_MATCH=100)^c|(a+)+b'
+	previews "c$line\nok\n$line\n" "${line//?/*}*\nok\n${line//?/*}\n" --mask "$costly"
+	[ "$(grep -c 'cannot match a line' errors)" = 1 ]
+	[ "$(grep -c aaa errors)" = 0 ]
+	previews "$line\n" "$line\n" --omit "$costly"
+	run -64 bk-ship --mask a --mask 'hunter2(' app input
+	[[ $output = *'--mask, expression 2: missing closing'* && $output != *hunter2* ]]
+}
