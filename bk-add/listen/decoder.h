@@ -6,15 +6,16 @@
 #define ADD_DECODER_H
 
 #include "bk-add/listen/listen_options.h"
+#include "bk-add/listen/message.h"
 #include "bk-add/listen/syslog_nul.h"
-#include "tool/input.h"
 
 /* The most that decoder_put() takes. It is less than a splitter's buffer, so the splitter
  * frees that buffer whenever it has no more entries. */
 #define DECODER_INPUT_MAX 65536
 
-/* The caller sets the first four members, and zeroes the others. */
+/* The caller sets the first five members, and zeroes the others. */
 struct decoder {
+	const struct options *o;
 	const struct bk_framing_spec *spec;
 	const char *sender; /* The name for warnings. */
 	enum listen_framing framing;
@@ -25,15 +26,18 @@ struct decoder {
 	struct bk_buf buf; /* The input that `lines` does not have. */
 	size_t frame_left; /* The unreturned bytes of a counted frame. */
 	struct syslog_nul nul;
-	bool is_flushing, has_warned, has_checked_tls;
+	struct rules_input rules;
+	bool is_flushing, has_warned, has_checked_tls, has_frame;
+	bool is_complete; /* The flush is at the end of a message. */
 };
 
 void decoder_fini(struct decoder *d);
 /* Add input after decoder_next() has run out of it. Return -1 if out of memory. */
 int decoder_put(struct decoder *d, struct bk_bytes input);
-/* Make decoder_next() return an incomplete entry too. More input may follow afterwards. */
-void decoder_flush(struct decoder *d);
-/* Get the next entry, which is valid until the decoder is next changed. Return BK_OK,
+/* Make decoder_next() return an incomplete entry too. More input may follow afterwards.
+ * `is_complete` is true if the entry lacks only its delimiter. */
+void decoder_flush(struct decoder *d, bool is_complete);
+/* Get the next entry that passes message.h. It is valid until the decoder is next changed. Return BK_OK,
  * BK_ENOENTRY, BK_ENOMEM, or BK_EPROTO if the connection must be refused. */
 enum bk_status decoder_next(struct decoder *d, struct bk_input_item *item);
 /* Report that the sender has paused. Return the monotonic time at which to call

@@ -46,7 +46,7 @@ struct receiver {
 	bool has_ended, had_rest; /* save_rest() has run, and its result. */
 };
 
-/* Apply --line-time and --with-sender to the entry. Return -1 if out of memory. */
+/* Apply --with-sender to the entry. Return -1 if out of memory. */
 int receiver_prepare_entry(struct receiver *r, struct bk_bytes prefix,
     struct bk_input_item *item);
 

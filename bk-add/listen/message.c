@@ -1,0 +1,21 @@
+/* message.c - dates and filters one message. */
+#include "bk-add/listen/message.h"
+
+#include "bk-add/writer/append/time_order.h"
+
+bool
+message_prepare(const struct options *o, struct rules_input *rules,
+    struct bk_input_item *item, bool is_cut)
+{
+	struct bk_split_entry cut;
+
+	if (o->feed.input.framing.line_time && item->cut.time.ms == 0)
+		item->cut.time = time_of_message(o, item->cut.payload);
+	if (!rules_have_omit() && !rules_have_mask())
+		return (true);
+	/* The writer must not take further entries directly from the splitter. */
+	item->splitter = NULL;
+	cut = item->cut;
+	cut.ended = !is_cut;
+	return (rules_apply(rules, &cut));
+}
