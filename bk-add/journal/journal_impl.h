@@ -65,6 +65,12 @@ struct journal {
 	struct tail tail;
 	bool reads_tail; /* True while `tail` supplies deleted entries. */
 	struct skipper skipper;
+	struct stamp omitted; /* The latest entry that --omit has dropped. */
+	/* True if no entry was read after it, and the position is still before it. */
+	bool ends_omitted;
+	/* True if the position has passed such an entry since the last checkpoint. */
+	bool has_passed_omitted;
+	struct bk_buf unmasked; /* A copy of the entry that is being masked. */
 	/* The process whose next line is being stored, or NULL. */
 	struct journalctl *source;
 	size_t returned; /* Bytes of its output that are in the last item. */
@@ -131,6 +137,16 @@ void plan_finish_boots(struct journal *j);
 enum bk_input_result round_next_line(struct journal *j, struct bk_bytes *line);
 /* Record the position in the log if it has moved without a stored entry. */
 void round_checkpoint(struct journal *j);
+
+/* Return whether --omit drops the entry `line`. */
+bool entry_rules_omit(struct journal *j, const struct stamp *entry,
+    struct bk_bytes line);
+/* Apply --mask to the next line of `source`, whose start may move. Return false if out of
+ * memory. */
+bool entry_rules_mask(struct journal *j, const struct stamp *entry,
+    struct journalctl *source);
+/* Move the position to j->omitted, as if it were stored. All entries must be stored. */
+void entry_rules_pass_omitted(struct journal *j);
 
 /* Start j->child on the current boot, or end the round. */
 enum bk_input_result stream_start(struct journal *j);

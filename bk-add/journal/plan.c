@@ -303,6 +303,7 @@ plan_start(struct journal *j)
 	if (!journal_is_drained(j))
 		return (BK_INPUT_WAIT);
 	j->state = PLANNING;
+	j->ends_omitted = false;
 	j->next_poll = bk_clock_now() + POLL_TIME;
 	if (bk_fiber_start(j->s->env, &j->planner, plan, j) != BK_OK)
 		return (journalctl_fail(&j->child, EX_OSERR, strerror(ENOMEM)));

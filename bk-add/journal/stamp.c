@@ -1,6 +1,9 @@
 /* stamp.c - parses and compares journal cursors, which are lists of "LETTER=HEX;". */
 #include "bk-add/journal/stamp.h"
 
+#include "bk-add/writer/rules/line_rules.h"
+
+#include <bsd/string.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -68,21 +71,40 @@ stamp_same_sequence(const struct stamp *a, const struct stamp *b)
 	return (strcmp(a->sequence, b->sequence) == 0);
 }
 
+static bool
+hashes_match(const struct stamp *a, const struct stamp *b)
+{
+	return (a->hash == b->hash || a->hash == HIDDEN_HASH ||
+	    b->hash == HIDDEN_HASH);
+}
+
 bool
 stamp_same_content(const struct stamp *a, const struct stamp *b)
 {
-	return (a->hash == b->hash && a->monotonic == b->monotonic &&
+	return (hashes_match(a, b) && a->monotonic == b->monotonic &&
 	    a->realtime == b->realtime && stamp_same_boot(a, b));
+}
+
+bool
+stamp_same_entry(const struct stamp *a, const struct stamp *b)
+{
+	return (stamp_same_content(a, b) && a->number == b->number);
+}
+
+void
+stamp_format(const struct stamp *entry, char cursor[BK_CURSOR_SIZE])
+{
+	(void)snprintf(cursor, BK_CURSOR_SIZE,
+	    "s=%s;i=%" PRIx64 ";b=%s;m=%" PRIx64 ";t=%" PRIx64 ";x=%" PRIx64,
+	    entry->sequence, entry->number, entry->boot, entry->monotonic,
+	    entry->realtime, rules_have_mask() ? HIDDEN_HASH : entry->hash);
 }
 
 void
 stamp_start_at(const struct stamp *entry, struct bk_journal_position *p)
 {
-	(void)snprintf(p->stored, sizeof(p->stored),
-	    "s=%s;i=%" PRIx64 ";b=%s;m=%" PRIx64 ";t=%" PRIx64
-	    ";x=%" PRIx64 START_AT,
-	    entry->sequence, entry->number, entry->boot, entry->monotonic,
-	    entry->realtime, entry->hash);
+	stamp_format(entry, p->stored);
+	(void)strlcat(p->stored, START_AT, sizeof(p->stored));
 	p->rank = 0;
 }
 
@@ -135,7 +157,7 @@ skips_simultaneous(struct skipper *k, const struct stamp *entry)
 		return (p->kind == STAMP_START_AFTER &&
 		    (!comparable || entry->number == p->number));
 	/* After a flush, only its rank tells the entry from identical ones. */
-	k->found = entry->hash == p->hash &&
+	k->found = hashes_match(entry, p) &&
 	    (k->left == 0 || (comparable && entry->number == p->number));
 	k->active = !k->found;
 	return (true);
@@ -153,4 +175,13 @@ skipper_skips(struct skipper *k, const struct stamp *entry)
 		    skips_simultaneous(k, entry))))
 		return (true);
 	return (k->active = false);
+}
+
+bool
+skipper_needs_rank(const struct skipper *k, const struct stamp *entry)
+{
+	const struct stamp *p = &k->position;
+
+	return (k->active && stamp_same_boot(entry, p) &&
+	    entry->monotonic == p->monotonic && !stamp_same_sequence(entry, p));
 }

@@ -4,6 +4,9 @@
  * A sequence number changes when journald flushes an entry to disk, and the wall clock
  * can be wrong. Only the boot id and the monotonic time are reliable, but journald gives
  * the same time to all entries that it receives at once.
+ *
+ * The hash covers the fields of an entry, so it would confirm a guess of a masked secret. Such
+ * an entry is stored with HIDDEN_HASH, which matches any hash.
  */
 #ifndef ADD_JOURNAL_STAMP_H
 #define ADD_JOURNAL_STAMP_H
@@ -16,6 +19,8 @@
  * stored. journalctl ignores them. */
 #define START_AT ";a=1"
 #define START_AFTER ";a=2"
+
+#define HIDDEN_HASH 0
 
 struct stamp {
 	char boot[ID_SIZE], sequence[ID_SIZE];
@@ -34,6 +39,11 @@ bool stamp_same_boot(const struct stamp *a, const struct stamp *b);
 bool stamp_same_sequence(const struct stamp *a, const struct stamp *b);
 /* Return whether two entries differ at most in their sequence and number. */
 bool stamp_same_content(const struct stamp *a, const struct stamp *b);
+/* Return whether two stamps are of one entry, which has not been renumbered. */
+bool stamp_same_entry(const struct stamp *a, const struct stamp *b);
+/* Write the cursor of an entry that is not stored. It may have a secret, so --mask hides
+ * its hash. */
+void stamp_format(const struct stamp *entry, char cursor[BK_CURSOR_SIZE]);
 /* Make reading start at `entry`. No stored entry may have the same time. */
 void stamp_start_at(const struct stamp *entry, struct bk_journal_position *p);
 
@@ -55,5 +65,7 @@ struct skipper {
 void skipper_init(struct skipper *k, const struct bk_journal_position *p);
 /* Return whether the next entry of journalctl is at or before the position. */
 bool skipper_skips(struct skipper *k, const struct stamp *entry);
+/* Return whether only the rank can tell if this entry is at or before the position. */
+bool skipper_needs_rank(const struct skipper *k, const struct stamp *entry);
 
 #endif

@@ -48,10 +48,26 @@ spawn(struct journal *j)
 	return (journalctl_start(&j->child, WITH_FILTER | WITH_MATCHES, more));
 }
 
+/* Move the position past the entries that --omit has dropped, if all others are stored. */
+static void
+pass_omitted(struct journal *j)
+{
+	if (!j->ends_omitted ||
+	    bk_pending_first(bk_ingest_pending(j->feed)) != NULL)
+		return;
+	entry_rules_pass_omitted(j);
+	if (j->saved_fingerprint != j->outline.fingerprint && j->o->follow)
+		round_checkpoint(j);
+}
+
 enum bk_input_result
 stream_start(struct journal *j)
 {
+	if (j->ends_omitted && !journal_is_drained(j))
+		return (BK_INPUT_WAIT);
+	pass_omitted(j);
 	if (j->boot == count_streams(j)) {
+		round_checkpoint(j);
 		j->state = j->o->follow ? IDLE : COMPLETE;
 		return (BK_INPUT_ITEM);
 	}
@@ -105,6 +121,8 @@ stream_next(struct journal *j, struct stamp *entry)
 	if (result == BK_INPUT_BAD || result == BK_INPUT_END ||
 	    !is_following(j))
 		return (result);
+	if (result == BK_INPUT_WAIT)
+		pass_omitted(j);
 	if (result == BK_INPUT_ITEM ? has_gone_back(j, entry) :
 				      is_outdated(j)) {
 		journalctl_stop(&j->child);

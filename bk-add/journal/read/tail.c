@@ -59,7 +59,7 @@ tail_peek(struct tail *t, struct stamp *entry)
 		    is_entry && !t->filters && !filter_matches(t->filter, line);
 		if (is_entry && is_later(entry, &t->passed))
 			return (true);
-		if (t->omits)
+		if (t->omits && !is_later(&t->omitted, entry))
 			t->omitted = *entry;
 		t->nomitted += t->omits;
 		journalctl_consume(&t->child, line.len + 1);

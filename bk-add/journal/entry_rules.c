@@ -1,0 +1,86 @@
+/* entry_rules.c - applies --omit and --mask to the entries of the journal. */
+#include "bk-add/journal/journal_impl.h"
+
+#include "bk-add/writer/rules/line_rules.h"
+#include "format/journal_json.h"
+
+/* Return whether an earlier run has begun to store this entry in parts, and get the stamp
+ * that it has recorded. */
+static bool
+is_begun(const struct journal *j, const struct stamp *entry,
+    struct stamp *split)
+{
+	return (stamp_parse(split, j->progress.at.split) &&
+	    stamp_same_entry(split, entry));
+}
+
+bool
+entry_rules_omit(struct journal *j, const struct stamp *entry,
+    struct bk_bytes line)
+{
+	struct stamp split;
+
+	if (!rules_have_omit() || is_begun(j, entry, &split))
+		return (false);
+	/* A round reads the last entry again, and the metrics must count it once. */
+	return (
+	    stamp_same_entry(entry, &j->omitted) || rules_omit_journal(line));
+}
+
+/* Replace the hash in the cursor by one digit, because its length also depends on the fields. */
+static void
+hide_hash(struct journalctl *source, struct bk_bytes line)
+{
+	static const char field[] = ";x=";
+	struct bk_bytes cursor = bk_journal_get(line, "__CURSOR");
+	const uint8_t *found =
+	    memmem(cursor.data, cursor.len, field, strlen(field));
+	uint8_t *head = bk_buf_head(&source->output);
+	size_t start, digits;
+
+	if (found == NULL)
+		return;
+	start = (size_t)(found - head) + strlen(field);
+	if ((digits = strspn((const char *)head + start, "0123456789abcdef")) ==
+	    0)
+		return;
+	head[start] = '0' + HIDDEN_HASH;
+	memmove(head + digits - 1, head, start + 1);
+	journalctl_consume(source, digits - 1);
+}
+
+bool
+entry_rules_mask(struct journal *j, const struct stamp *entry,
+    struct journalctl *source)
+{
+	bool is_masked = false;
+	struct bk_bytes line;
+	struct stamp split;
+
+	(void)journalctl_peek(source, &line);
+	if (rules_have_mask()) {
+		j->unmasked.end = 0;
+		if (bk_buf_put(&j->unmasked, line.data, line.len) == -1)
+			return (false);
+		rules_mask_journal(bk_buf_head(&source->output), line.len);
+		is_masked = !bk_bytes_equal(line, bk_buf_content(&j->unmasked));
+	}
+	/* The remaining parts must fit the stored ones, even if the rules have changed. */
+	if (is_begun(j, entry, &split) ? split.hash == HIDDEN_HASH : is_masked)
+		hide_hash(source, line);
+	return (true);
+}
+
+void
+entry_rules_pass_omitted(struct journal *j)
+{
+	struct bk_journal_position *at = &j->progress.at;
+	char cursor[BK_CURSOR_SIZE];
+
+	stamp_format(&j->omitted, cursor);
+	bk_journal_advance(at, cursor);
+	/* The rank counts only stored entries. */
+	at->rank--;
+	j->ends_omitted = false;
+	j->is_unsaved = j->has_passed_omitted = true;
+}
