@@ -8,6 +8,7 @@ message_prepare(const struct options *o, struct rules_input *rules,
     struct bk_input_item *item, bool is_cut)
 {
 	struct bk_split_entry cut;
+	bool is_kept;
 
 	if (o->feed.input.framing.line_time && item->cut.time.ms == 0)
 		item->cut.time = time_of_message(o, item->cut.payload);
@@ -17,5 +18,9 @@ message_prepare(const struct options *o, struct rules_input *rules,
 	item->splitter = NULL;
 	cut = item->cut;
 	cut.ended = !is_cut;
-	return (rules_apply(rules, &cut));
+	/* A part of a message is never omitted, even if it is short. */
+	rules->is_inside_line |= is_cut;
+	is_kept = rules_apply(rules, &cut);
+	rules->is_inside_line = is_cut;
+	return (is_kept);
 }
