@@ -68,6 +68,8 @@ def all_tests(build: str) -> list[Test]:
         Test("plain", seed_after("t/random/shipping/run", "--plain", "logrotate")),
         Test("records", seed_after("t/random/shipping/run", "--records", "logrotate")),
         Test("readme", seed_after("t/random/shipping/run", "readme")),
+        *(Test(f"rules/{name}", seed_after("t/random/rules/run", name))
+          for name in ("journal", "listen")),
         Test("periods", seed_after("t/random/periods/run"), is_linked=True),
         Test("tally", seed_after("t/random/tally/run"), is_linked=True),
         Test("fields", seed_after("t/random/fields/run"), is_linked=True),

@@ -1,0 +1,128 @@
+"""Writes the messages of t/random/rules/run, and checks what is stored of them.
+
+    print SEED                              print a batch
+    send SEED PORT HTTP_PORT required|optional WAY...   send a batch in each way
+    check journal|listen LOG                compare the log with all batches
+    search PATH...                          fail if a file reveals a secret or a rule
+
+The file "sent" has a line for each batch. The checker uses no expression of the rules.
+"""
+
+import http.client
+import json
+import random
+import re
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+SENT = Path("sent")
+HEALTH_CHECK = "GET /healthz"
+SECRET = "SECRET"
+
+
+def read_batches() -> list[tuple[bool, list[str]]]:
+    return [json.loads(line) for line in SENT.read_text().splitlines()] if SENT.exists() else []
+
+
+def new_batch(rng: random.Random, is_required: bool) -> list[str]:
+    """Each message but a health check has a name, which no mask matches."""
+    batch, lines = len(read_batches()), []
+    noise = rng.choice([0, 0.3, 0.9, 1])
+    for i in range(rng.choice([1, 5, 60])):
+        name = f"[{batch}.{i}]"
+        lines.append(HEALTH_CHECK if rng.random() < noise else rng.choice([
+            f"{name} {HEALTH_CHECK}", f"debug {name}", f"{name} pin 123456",
+            f'{name} "\u00e9" token={SECRET}{rng.randrange(99999)} end']))
+    with SENT.open("a") as file:
+        print(json.dumps([is_required, lines]), file=file)
+    return lines
+
+
+def send(way: str, lines: list[str], port: int, http_port: int) -> None:
+    body = "\n".join(lines).encode()
+    if way == "http":
+        client = http.client.HTTPConnection("127.0.0.1", http_port, timeout=180)
+        client.request("POST", "/", body)
+        assert client.getresponse().status == 200
+        return
+    with socket.socket(type=socket.SOCK_DGRAM if way == "udp" else socket.SOCK_STREAM) as peer:
+        peer.settimeout(180)
+        peer.connect(("127.0.0.1", port))
+        if way == "udp":
+            for line in lines:
+                peer.send(line.encode())
+            return
+        if way == "octets":
+            body = b"".join(b"%d %s" % (len(m), m) for m in map(str.encode, ["<1>", *lines]))
+        peer.sendall(body)
+        peer.shutdown(socket.SHUT_WR)
+        assert way == "unconfirmed" or peer.recv(1) == b""
+
+
+def secret_hashes() -> set[str]:
+    """Return the hashes in the journal's cursors of the messages with a secret."""
+    path = Path("journal.json")
+    entries = map(json.loads, set(path.read_text().splitlines()) if path.exists() else [])
+    return {e["__CURSOR"].partition(";x=")[2] for e in entries if SECRET in e["MESSAGE"]}
+
+
+def check_hidden(text: str, where: str) -> None:
+    for word in {SECRET, "token=\\K", *secret_hashes()}:
+        assert word not in text, f"FAILED: {where} has {word}"
+
+
+def stored_forms(line: str) -> set[str]:
+    words = [f"token={'*' * (len(w) - 6)}" if SECRET in w else w for w in line.split(" ")]
+    masked = " ".join(words)
+    return {masked, masked.replace("123456", "******")}
+
+
+def name_of(message: str) -> tuple[int, int]:
+    found = re.search(r"\[(\d+)\.(\d+)]", message)
+    assert found, f"FAILED: the log has {message!r}"
+    return int(found[1]), int(found[2])
+
+
+def check(program: str, log: str) -> None:
+    text = subprocess.check_output(["bk-read", log], text=True)
+    check_hidden(text, "the log")
+    if program == "journal":
+        entries = [json.loads(line) for line in text.splitlines()]
+        messages = [e["MESSAGE"] for e in entries if e.get("SYSLOG_IDENTIFIER") == "test"]
+    else:
+        messages = [line.removeprefix("127.0.0.1 ") for line in text.splitlines()]
+        messages = [message for message in messages if message != "<1>"]
+    batches, names = read_batches(), list(map(name_of, messages))
+    assert len(set(names)) == len(names), "FAILED: a message is stored twice"
+    in_turns = names if program == "journal" else sorted(names, key=lambda name: name[0])
+    assert in_turns == sorted(names), "FAILED: the messages are out of order"
+    for (batch, i), message in zip(names, messages, strict=True):
+        assert message in stored_forms(batches[batch][1][i]), f"FAILED: wrong text {message!r}"
+    for is_required, lines in batches:
+        for line in lines:
+            if is_required and line != HEALTH_CHECK and not line.startswith("debug "):
+                assert name_of(line) in names, f"FAILED: {line!r} is lost"
+
+
+def main() -> None:
+    match sys.argv[1:]:
+        case ["print", seed]:
+            print(*new_batch(random.Random(seed), True), sep="\n")
+        case ["send", seed, port, http_port, need, *ways]:
+            rng = random.Random(seed)
+            for way in ways:
+                send(way, new_batch(rng, need == "required"), int(port), int(http_port))
+        case ["check", program, log]:
+            check(program, log)
+        case ["search", *paths]:
+            for top in map(Path, paths):
+                for path in filter(Path.is_file, [top, *top.rglob("*")]):
+                    check_hidden(path.read_text("latin-1"), str(path))
+        case _:
+            sys.exit(__doc__)
+
+
+if __name__ == "__main__":
+    main()
