@@ -180,6 +180,18 @@ try_inetd() {
 	    echo 09.03.2025 14:05:07 old >/var/log/de/a.log
 	    systemctl start bk-ship-dir@de'
 	soon_prints 2025-03-09 'bk-read -o "%T{%F}" de.one.a.log'
+
+	plain bk-operate.7 | grep -oE "(OMIT|MASK)='[^']*'" |
+	    root 'cd /etc/bk; tee {add-rules,ship-dir-rules,journal,listen}.env'
+	printf '%s\n' 'GET /healthz' 'GET /healthzone?token=abc end' | root 'cat >/var/log/rules.log'
+	root 'cd /var/log; mkdir rules; cp rules.log rules/a.log
+	    systemctl start bk-ship{,-dir}@rules bk-journal bk-listen.socket
+	    systemd-cat -t rules <rules.log
+	    cat rules.log >/dev/tcp/127.0.0.1/5140'
+	for log in rules.one rules.one.a.log received.one \
+	    "--where SYSLOG_IDENTIFIER=rules -o '%{MESSAGE}' journal.one"; do
+		soon_prints 'GET /healthzone?token=*** end' "bk-read $log"
+	done
 }
 
 @test "the start of a directory's shipper fails if a setting is wrong" {
