@@ -121,6 +121,50 @@ is_distinctive(const struct generation *g, const struct candidate *c,
 	    !may_be_header && (size >= SAMPLE_MAX || was_written_while_live));
 }
 
+/* Return whether the live file has been replaced since the last position, which a rotator
+ * that takes copies never does. */
+static bool
+was_live_replaced(const struct source *s)
+{
+	return (s->live.inode == 0 || file_is_young(s, &s->live));
+}
+
+/* Return whether `c`, which has `size` bytes, was finished before the new live generation `g`
+ * had as many. It then cannot be a copy of `g`. */
+static bool
+predates(const struct generation *g, const struct candidate *c, int64_t size)
+{
+	const struct file_info *live = &g->file->info;
+	int64_t mtime = c->file->info.mtime;
+	bool was_created_later =
+	    file_was_written_after_birth(live) && mtime < live->birth;
+	/* Some programs round the time of a copy down. */
+	bool may_be_rounded = mtime % BK_SECOND == 0;
+	bool was_rewritten =
+	    g->fresh && size == live->size && mtime + BK_MS <= live->mtime;
+
+	return (g->live && !progress_has_stored(&g->p) && !may_be_rounded &&
+	    (was_created_later || was_rewritten));
+}
+
+/* Return whether `c` is a later file of the series that holds the rotated generation `g`,
+ * and a rotation may have made it, because no line of the live file is stored. */
+static bool
+follows_in_series(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	const struct generation *live = source_live_generation(s);
+	const char *known = generation_name(g), *name = candidate_name(c);
+	bool may_be_other_form = g->named ? names_is_compressed(name, known) ||
+		names_is_compressed(known, name) :
+					    !candidate_seems_compressed(c);
+
+	if (g->live || (live != NULL && progress_has_stored(&live->p)))
+		return (false);
+	return (c->named && source_shape(s, name) == g->shape &&
+	    !may_be_other_form && c->file->info.mtime > g->file->info.mtime);
+}
+
 /* Return whether `c` has no lines besides those of the generation `g`. */
 static bool
 is_copy_of(const struct source *s, const struct generation *g,
@@ -142,7 +186,8 @@ is_copy_of(const struct source *s, const struct generation *g,
 	    is_untruncated_since(g, c);
 	if (has_time_of_copy)
 		return (true);
-	if (may_be_later_header(s, g, c, size))
+	if (may_be_later_header(s, g, c, size) || predates(g, c, size) ||
+	    follows_in_series(s, g, c))
 		return (false);
 	is_rotators_copy = !g->live && size == content_size(g->file) &&
 	    are_named_as_copies(s, g, c);
@@ -165,6 +210,19 @@ is_longer_version(const struct source *s, const struct generation *g,
 	return (mark_is_prefix(g->file, g->p.head.end, c->file) &&
 	    !mark_is_repeated(&g->p.head, c->file, content_size(g->file)) &&
 	    mark_is_prefix(g->file, content_size(g->file), c->file));
+}
+
+/* Return whether `c`, which starts with all of `g`, is nevertheless a generation of its own,
+ * as when a job repeats its output. Otherwise `g` may be in an early or partial copy. */
+static bool
+is_repetition(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	bool is_complete = was_live_replaced(s) &&
+	    (!g->fresh || content_is_compressed(g->file));
+
+	return (follows_in_series(s, g, c) &&
+	    (is_complete || content_size(c->file) == content_size(g->file)));
 }
 
 /* Return whether `c` starts with the stored part of a rotated file that is being read, or
@@ -231,6 +289,13 @@ compare(struct scan *scan, struct generation *g, struct candidate *c)
 		return (COMPARISON_UNDECIDED);
 	if (!is_longer_version(s, g, c))
 		return (COMPARISON_DISTINCT);
+	if (is_repetition(s, g, c)) {
+		/* Successive copies of a file that is then begun again look the same. */
+		bool may_be_copy = !was_live_replaced(s) || g->copied;
+
+		c->may_repeat |= may_be_copy && !generation_has_header(s, g);
+		return (COMPARISON_DISTINCT);
+	}
 	scan_assign(scan, g, c);
 	return (COMPARISON_KNOWN);
 }

@@ -30,6 +30,8 @@ struct candidate {
 	bool
 	    has_log; /* True if its path is, or may be, that of another source. */
 	bool is_ceded; /* True if it is left to another source. */
+	/* True if it begins with a generation, but nothing proves that it is a copy. */
+	bool may_repeat;
 };
 
 /* The candidates of one search, least recently modified first. */
