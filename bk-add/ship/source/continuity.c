@@ -11,8 +11,8 @@
  *   a newer one is known to be gone.
  * - inotify has reported every file that came to the path, and each was found.
  *
- * There is no warning either if one rotation of an empty file, or one reuse of a dormant
- * file, explains what is on disk. recognition.h defines the terms.
+ * There is no warning either if one rotation of a file that is empty or has only its header,
+ * or one reuse of a dormant file, explains what is on disk. recognition.h defines the terms.
  */
 #include "bk-add/ship/source/source_impl.h"
 
@@ -385,6 +385,28 @@ has_moved_on(const struct scan *scan)
 	return (false);
 }
 
+/* Return whether `g` has moved to a first plain copy that has only the known header. */
+static bool
+is_copy_of_header(const struct source *s, const struct generation *g)
+{
+	bool is_plain_copy =
+	    g->copied && generation_has_path(g) && generation_is_plain(g);
+
+	return (is_plain_copy && is_guessed(g) &&
+	    content_size(g->file) <= g->guessed &&
+	    source_counter(s, generation_name(g)) <= 1);
+}
+
+/* Return whether the only known generation was a header, which one copy and truncation would
+ * have left as it is now. Such a file has as little to identify it as an empty one. */
+static bool
+was_header_copied(const struct source *s)
+{
+	return (s->n == 2 && s->generations[1]->live &&
+	    s->live.inode == s->horizon.inode && !file_is_young(s, &s->live) &&
+	    is_copy_of_header(s, s->generations[0]));
+}
+
 /* Return whether one rotation of an empty file or one reuse of a dormant file explains the
  * change. A file that was only renamed would have kept its inode. */
 static bool
@@ -406,7 +428,7 @@ is_single_step(const struct scan *scan, const struct change *change)
 		rotated = g;
 	}
 	if (rotated == NULL)
-		return (s->retired);
+		return (s->retired || was_header_copied(s));
 	if (has_moved_on(scan) || !generation_has_path(rotated))
 		return (false);
 	was_empty_file = !change->had_lines && !change->moved;
