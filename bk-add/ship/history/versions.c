@@ -214,6 +214,28 @@ by_inode(const void *left, const void *right)
 	    a->is_certain);
 }
 
+/* Return whether `name` is evidently a version of a file beside the source, as app.log.2 is of
+ * app.log, although it may also be one of app.log.err. */
+static bool
+is_version_of_neighbour(const struct source *s, const char *name)
+{
+	int directory_len = (int)(bk_base_name(s->path) - s->path);
+	char path[PATH_MAX + NAME_MAX + 1];
+	struct file_info info;
+
+	for (int len = 1; name[len] != '\0'; len++) {
+		if (!names_is_separator(name[len]))
+			continue;
+		(void)snprintf(path, sizeof(path), "%.*s%.*s", directory_len,
+		    s->path, len, name);
+		if (names_relation(name, path + directory_len) ==
+			RELATION_EVIDENT &&
+		    fs_stat(path, FS_FILE, &info) == 0)
+			return (true);
+	}
+	return (false);
+}
+
 /* Return whether `r` is a version of another file, as app-2-20261225.log is of app-2.log. */
 static bool
 has_other_owner(const struct survey *v, const struct related *r)
@@ -223,7 +245,8 @@ has_other_owner(const struct survey *v, const struct related *r)
 		    names_relation(bk_base_name(r->path),
 			bk_base_name(v->files[i].path)) >= RELATION_LIKELY)
 			return (true);
-	return (false);
+	return (!r->is_certain &&
+	    is_version_of_neighbour(v->s, bk_base_name(r->path)));
 }
 
 enum listing
