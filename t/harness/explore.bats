@@ -9,11 +9,11 @@ setup() {
 	enter_own_folder
 	unset BUILD JOBS PROGRAMS_DIR MALLOC_PERTURB_ GLIBC_TUNABLES MINUTES TESTS
 	mkdir -p tmp tree/t/{lib/shell,harness} tree/build/t \
-	    tree/t/random/{shipping,failover,fields,operator,queues,backup,periods,tally,intruder}
+	    tree/t/random/{shipping,failover,fields,operator,queues,backup,periods,tally,intruder,rules}
 	export TMPDIR=$dir/tmp
 	cp -r "$top/t/harness/explore" tree/t/harness/
 	cp "$top/t/lib/shell/reap" tree/t/lib/shell/
-	for name in t/random/{shipping,failover,fields,operator,queues,backup,periods,tally,intruder}/run \
+	for name in t/random/{shipping,failover,fields,operator,queues,backup,periods,tally,intruder,rules}/run \
 	    build/t/{clock_random,cluster,histories,powerloss,read_ahead} \
 	    build/t/hub_{jobs,mixed,promise,regions,requests,steering}; do
 		replace "$name"

@@ -22,8 +22,12 @@ HEALTH_CHECK = "GET /healthz"
 SECRET = "SECRET"
 
 
+def lines_of(path: Path) -> list[str]:
+    return path.read_text().splitlines() if path.exists() else []
+
+
 def read_batches() -> list[tuple[bool, list[str]]]:
-    return [json.loads(line) for line in SENT.read_text().splitlines()] if SENT.exists() else []
+    return list(map(json.loads, lines_of(SENT)))
 
 
 def new_batch(rng: random.Random, is_required: bool) -> list[str]:
@@ -47,7 +51,8 @@ def send(way: str, lines: list[str], port: int, http_port: int) -> None:
         client.request("POST", "/", body)
         assert client.getresponse().status == 200
         return
-    with socket.socket(type=socket.SOCK_DGRAM if way == "udp" else socket.SOCK_STREAM) as peer:
+    kind = socket.SOCK_DGRAM if way == "udp" else socket.SOCK_STREAM
+    with socket.socket(type=kind) as peer:
         peer.settimeout(180)
         peer.connect(("127.0.0.1", port))
         if way == "udp":
@@ -55,7 +60,8 @@ def send(way: str, lines: list[str], port: int, http_port: int) -> None:
                 peer.send(line.encode())
             return
         if way == "octets":
-            body = b"".join(b"%d %s" % (len(m), m) for m in map(str.encode, ["<1>", *lines]))
+            frames = map(str.encode, ["<1>", *lines])
+            body = b"".join(b"%d %s" % (len(frame), frame) for frame in frames)
         peer.sendall(body)
         peer.shutdown(socket.SHUT_WR)
         assert way == "unconfirmed" or peer.recv(1) == b""
@@ -63,8 +69,7 @@ def send(way: str, lines: list[str], port: int, http_port: int) -> None:
 
 def secret_hashes() -> set[str]:
     """Return the hashes in the journal's cursors of the messages with a secret."""
-    path = Path("journal.json")
-    entries = map(json.loads, set(path.read_text().splitlines()) if path.exists() else [])
+    entries = map(json.loads, set(lines_of(Path("journal.json"))))
     return {e["__CURSOR"].partition(";x=")[2] for e in entries if SECRET in e["MESSAGE"]}
 
 
@@ -74,7 +79,7 @@ def check_hidden(text: str, where: str) -> None:
 
 
 def stored_forms(line: str) -> set[str]:
-    words = [f"token={'*' * (len(w) - 6)}" if SECRET in w else w for w in line.split(" ")]
+    words = ["token=".ljust(len(w), "*") if SECRET in w else w for w in line.split(" ")]
     masked = " ".join(words)
     return {masked, masked.replace("123456", "******")}
 
@@ -96,10 +101,11 @@ def check(program: str, log: str) -> None:
         messages = [message for message in messages if message != "<1>"]
     batches, names = read_batches(), list(map(name_of, messages))
     assert len(set(names)) == len(names), "FAILED: a message is stored twice"
-    in_turns = names if program == "journal" else sorted(names, key=lambda name: name[0])
+    in_turns = names if program == "journal" else sorted(names, key=lambda n: n[0])
     assert in_turns == sorted(names), "FAILED: the messages are out of order"
     for (batch, i), message in zip(names, messages, strict=True):
-        assert message in stored_forms(batches[batch][1][i]), f"FAILED: wrong text {message!r}"
+        line = batches[batch][1][i]
+        assert message in stored_forms(line), f"FAILED: {line!r} became {message!r}"
     for is_required, lines in batches:
         for line in lines:
             if is_required and line != HEALTH_CHECK and not line.startswith("debug "):
