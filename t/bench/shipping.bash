@@ -17,6 +17,37 @@ measure_resume() {
 	prints "$dir/input" "$bin/bk-read" resumed5 || die "read-back"
 }
 
+# processor_ms COMMAND...: prints the processor time of the command and its children.
+processor_ms() {
+	local TIMEFORMAT='%3U %3S' times
+	times=$({ time "$@" >/dev/null; } 2>&1) || die "$times"
+	awk '{ print 1000 * ($1 + $2) }' <<<"$times"
+}
+
+filter_access_log() {
+	grep -v 'GET /healthz' "$dir/input" | sed -E 's/(token=)[^&" ]+/\1********/g'
+}
+
+add_filtered() { filter_access_log | one_copy bk-add "$1"; }
+
+# Ships an access log in which 29% of the lines are health checks, and 2% have a token.
+measure_rules() {
+	local -x BK_CLUSTER=local:$dir/store LC_ALL=C
+	local rules=(--omit 'GET /healthz' --mask 'token=\K[^&"\s]+') ours
+	reset_servers
+	access_log "$access_lines" | awk 'NR * 37 % 100 < 29 { $7 = "/healthz" }
+	    NR * 37 % 100 >= 98 { $7 = $7 sprintf("?token=%08x", NR) } 1' >"$dir/input"
+	start_bookie b1
+	while next_round 5; do
+		ours=$(processor_ms one_copy bk-ship "${rules[@]}" "ruled$round" "$dir/input")
+		compare "CPU ms, bk-ship --omit --mask" "no rules" "$ours" \
+		    "$(processor_ms one_copy bk-ship "whole$round" "$dir/input")" "<= 1.5"
+		compare "CPU ms, those rules" "grep|sed|bk-add" "$ours" \
+		    "$(processor_ms add_filtered "piped$round")" "<= 1"
+	done
+	"$bin/bk-read" ruled1 | cmp -s - <(filter_access_log) || die "read-back"
+}
+
 # Ships 10,000 finished files through ZooKeeper, and measures the idle shipper.
 measure_dormant() {
 	local port files=10000 seconds=30 deadline=$((SECONDS + 900)) i pid before
