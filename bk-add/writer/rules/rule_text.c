@@ -79,7 +79,7 @@ hide_plain(uint8_t *at, size_t len, const bool *marks)
 	const bool *end = marks + len;
 
 	for (const bool *m = marks;
-	     (m = memchr(m, true, (size_t)(end - m))) != NULL;)
+	     (m = memchr(m, 1, (size_t)(end - m))) != NULL;)
 		for (; m < end && *m; m++)
 			at[m - marks] = MASK_BYTE;
 	return (end);
@@ -93,7 +93,7 @@ hide_json(uint8_t *at, size_t len, const bool *marks)
 		if (*at == '\\')
 			n = bk_json_escape_length((struct bk_bytes){at, len},
 			    &size);
-		if (*marks || (size > 1 && memchr(marks, true, size) != NULL))
+		if (*marks || (size > 1 && memchr(marks, 1, size) != NULL))
 			memset(at, MASK_BYTE, n);
 	}
 	return (marks);
