@@ -92,7 +92,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 	x->progress.n++;
 	x->progress.bytes += e->payload.len;
 	if (export_put_entry(&x->encoder, e->entry_id, e->time_ms,
-		e->payload) != 0) {
+		e->header.length, e->payload) != 0) {
 		x->status = errno == EMSGSIZE ? BK_ETOOBIG : BK_ENOMEM;
 		bk_event_signal(&x->changed);
 		return (false);
@@ -215,6 +215,7 @@ survey(struct export *x, const struct log_contents *c)
 {
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++) {
 		if (p->status == BK_OK) {
+			x->encoder.has_gaps |= p->has_gaps;
 			x->progress.total += (uint64_t)p->size.entries;
 			x->progress.all_bytes += (uint64_t)p->size.length;
 		} else if (p->status == BK_ENOENTRY && !p->size.is_open) {

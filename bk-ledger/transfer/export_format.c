@@ -2,6 +2,8 @@
 #include "bk-ledger/transfer/export_format.h"
 
 #include "client/core/lost.h"
+#include "client/ledger/possible_size.h"
+#include "client/name/shipper_state.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -9,7 +11,9 @@
 
 #define MAGIC "bkexport"
 #define MAGIC_SIZE 8
+/* Only a file that has ledgers with gaps in their lengths needs the second version. */
 #define VERSION 1
+#define GAPS_VERSION 2
 #define FILE_HEADER (MAGIC_SIZE + 4)
 #define RECORD_HEADER 5
 #define CHECKSUM_SIZE 4
@@ -18,7 +22,7 @@
 #define BODY_MAX (8 * 1024 * 1024)
 /* The most bytes that an entry needs besides its payload, if it starts a record
  * and a run. */
-#define ENTRY_OVERHEAD 32
+#define ENTRY_OVERHEAD 40
 
 static_assert(BODY_FILL + ENTRY_OVERHEAD + BK_PAYLOAD_MAX <= BODY_MAX,
     "every entry must fit into a record");
@@ -62,7 +66,7 @@ export_put_log(struct export_encoder *e, const struct bk_chain *chain,
     int64_t entries)
 {
 	if (bk_buf_put(e->out, MAGIC, MAGIC_SIZE) != 0 ||
-	    bk_buf_put_u32(e->out, VERSION) != 0 ||
+	    bk_buf_put_u32(e->out, e->has_gaps ? GAPS_VERSION : VERSION) != 0 ||
 	    bk_buf_put_u64(&e->body, (uint64_t)entries) != 0 ||
 	    bk_chain_encode(chain, &e->body) != 0)
 		return (-1);
@@ -78,14 +82,17 @@ export_put_ledger(struct export_encoder *e, uint64_t position,
 	    bk_buf_put_u64(&e->body, (uint64_t)ledger_id) != 0 ||
 	    bk_ledger_meta_encode(m, &e->body) != 0)
 		return (-1);
+	e->puts_lengths = e->has_gaps && bk_ledger_has_gaps(m);
 	return (put_record(e, R_LEDGER));
 }
 
 int
 export_put_entry(struct export_encoder *e, int64_t entry_id, int64_t time_ms,
-    struct bk_bytes payload)
+    int64_t length, struct bk_bytes payload)
 {
 	struct bk_buf *b = &e->body;
+	bool follows_gap =
+	    e->puts_lengths && (uint64_t)length != e->length + payload.len;
 	uint8_t *at;
 
 	/* Apache's bookies can be configured to store larger entries. */
@@ -104,7 +111,12 @@ export_put_entry(struct export_encoder *e, int64_t entry_id, int64_t time_ms,
 		bk_be64_put(at, (uint64_t)entry_id);
 		at += 8;
 	}
-	if (e->run_count % EXPORT_RUN_MAX == 0 || time_ms != e->time_ms) {
+	if (e->run_count % EXPORT_RUN_MAX == 0 || time_ms != e->time_ms ||
+	    follows_gap) {
+		if (e->puts_lengths) {
+			bk_be64_put(at, (uint64_t)length);
+			at += 8;
+		}
 		bk_be64_put(at, (uint64_t)time_ms);
 		e->run_at = (size_t)(at + 8 - b->data);
 		e->run_count = 0;
@@ -117,6 +129,7 @@ export_put_entry(struct export_encoder *e, int64_t entry_id, int64_t time_ms,
 		memcpy(at, payload.data, payload.len);
 	b->end = (size_t)(at - b->data) + payload.len;
 	e->next_entry = entry_id + 1;
+	e->length = (uint64_t)length;
 	return (0);
 }
 
@@ -206,6 +219,9 @@ decode_run(struct export_decoder *d)
 	struct bk_cursor *c = &d->runs;
 
 	d->first_entry = d->next_entry;
+	d->length =
+	    d->has_gaps && bk_ledger_has_gaps(&d->meta) ? get_number(c) : -1;
+	c->failed |= d->length > BK_LEDGER_SIZE_MAX;
 	d->time_ms = get_number(c);
 	d->npayloads = bk_cursor_u16(c);
 	if (d->npayloads == 0 || d->npayloads > EXPORT_RUN_MAX ||
@@ -288,7 +304,9 @@ export_decode(struct export_decoder *d)
 			    "or must be decompressed first"));
 		if (in.len < FILE_HEADER)
 			return (EXPORT_MORE);
-		if (bk_be32_get(in.data + MAGIC_SIZE) != VERSION)
+		d->has_gaps = bk_be32_get(in.data + MAGIC_SIZE) == GAPS_VERSION;
+		if (!d->has_gaps &&
+		    bk_be32_get(in.data + MAGIC_SIZE) != VERSION)
 			return (EXPORT_NEWER);
 		consume(d, FILE_HEADER);
 	}

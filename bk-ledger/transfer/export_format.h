@@ -15,9 +15,12 @@
 /* The most entries in a run, which is a series with the same timestamp. */
 #define EXPORT_RUN_MAX 1024
 
-/* Set `out`, and zero the other members. */
+/* Set `out` and `has_gaps`, and zero the other members. */
 struct export_encoder {
 	struct bk_buf *out; /* Complete records are appended here. */
+	bool has_gaps; /* True if bk_ledger_has_gaps() holds for any ledger. */
+	bool puts_lengths; /* True if it holds for the current one. */
+	uint64_t length;   /* The length of that ledger so far. */
 	uint32_t checksum;
 	struct bk_buf body; /* The record that is being built. */
 	int64_t next_entry, time_ms;
@@ -32,7 +35,7 @@ int export_put_log(struct export_encoder *e, const struct bk_chain *chain,
 int export_put_ledger(struct export_encoder *e, uint64_t position,
     int64_t ledger_id, const struct bk_ledger_meta *m);
 int export_put_entry(struct export_encoder *e, int64_t entry_id,
-    int64_t time_ms, struct bk_bytes payload);
+    int64_t time_ms, int64_t length, struct bk_bytes payload);
 int export_put_end(struct export_encoder *e);
 void export_encoder_fini(struct export_encoder *e);
 
@@ -55,6 +58,7 @@ struct export_decoder {
 	const char *why; /* Set with EXPORT_INVALID. */
 
 	/* Set by EXPORT_LOG. */
+	bool has_gaps;
 	struct bk_chain chain;
 	int64_t entries;
 	/* Set by EXPORT_LEDGER. */
@@ -63,6 +67,8 @@ struct export_decoder {
 	struct bk_ledger_meta meta;
 	/* Set by EXPORT_RUN. The payloads point into `input`. */
 	int64_t first_entry, time_ms;
+	int64_t
+	    length; /* The ledger's length after the first entry, or -1 without gaps. */
 	struct bk_bytes payloads[EXPORT_RUN_MAX];
 	size_t npayloads;
 

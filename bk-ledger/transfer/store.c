@@ -48,6 +48,7 @@ struct store {
 /* The header that precedes each payload in copy.held. */
 struct held_entry {
 	int64_t entry_id, time_ms;
+	int64_t length; /* See struct export_decoder. */
 	size_t len;
 };
 
@@ -61,6 +62,7 @@ struct copy {
 	struct bk_ledger_times times;
 	struct bk_buf held;
 	size_t bytes; /* The payload bytes passed to `writer`. */
+	int64_t gaps; /* What its length has besides those. */
 	struct bk_writer *writer;
 	struct bk_event writable;
 	bool
@@ -186,13 +188,20 @@ fill_gap(struct copy *copy, int64_t entry_id)
 }
 
 static enum bk_status
-add_run(struct copy *copy, int64_t first_entry, int64_t time_ms,
+add_run(struct copy *copy, int64_t first_entry, int64_t time_ms, int64_t length,
     const struct bk_bytes *payloads, size_t n)
 {
 	enum bk_status status;
 
 	bk_writer_set_time(copy->writer, time_ms);
 	status = fill_gap(copy, first_entry);
+	if (length >= 0) {
+		int64_t gap = length - (int64_t)(copy->bytes + payloads->len) -
+		    copy->gaps;
+
+		bk_writer_set_gap(copy->writer, gap);
+		copy->gaps += gap;
+	}
 	return (status == BK_OK ? add_entries(copy, payloads, n) : status);
 }
 
@@ -206,7 +215,7 @@ add_held(struct copy *copy)
 		const uint8_t *head = bk_buf_head(&copy->held);
 
 		memcpy(&e, head, sizeof(e));
-		status = add_run(copy, e.entry_id, e.time_ms,
+		status = add_run(copy, e.entry_id, e.time_ms, e.length,
 		    &(struct bk_bytes){head + sizeof(e), e.len}, 1);
 		bk_buf_consume(&copy->held, sizeof(e) + e.len);
 	}
@@ -293,8 +302,8 @@ fill_ledger(struct store *st, struct copy *copy)
 	status = add_held(copy);
 	while (status == BK_OK && st->creating.count == 0 &&
 	    st->in->item == EXPORT_RUN &&
-	    (status = add_run(copy, d->first_entry, d->time_ms, d->payloads,
-		 d->npayloads)) == BK_OK)
+	    (status = add_run(copy, d->first_entry, d->time_ms, d->length,
+		 d->payloads, d->npayloads)) == BK_OK)
 		(void)input_next(st->in);
 	if (status != BK_OK || st->in->code != EX_OK)
 		return (status);
@@ -384,7 +393,7 @@ hold_run(struct store *st, struct copy *copy)
 		return (false);
 	for (size_t i = 0; i < d->npayloads; i++) {
 		struct held_entry e = {d->first_entry + (int64_t)i, d->time_ms,
-		    d->payloads[i].len};
+		    i == 0 ? d->length : -1, d->payloads[i].len};
 
 		(void)bk_buf_put(&copy->held, &e, sizeof(e));
 		(void)bk_buf_put(&copy->held, d->payloads[i].data, e.len);

@@ -33,15 +33,19 @@ encode(struct export_encoder *e, const struct export_decoder *d,
     enum export_item item)
 {
 	int error = 0;
+	uint64_t length = (uint64_t)d->length;
 
+	e->has_gaps = d->has_gaps;
 	if (item == EXPORT_LOG)
 		return (export_put_log(e, &d->chain, d->entries));
 	if (item == EXPORT_LEDGER)
 		return (
 		    export_put_ledger(e, d->position, d->ledger_id, &d->meta));
-	for (size_t i = 0; i < d->npayloads; i++)
+	for (size_t i = 0; i < d->npayloads; i++) {
+		length += i > 0 ? d->payloads[i].len : 0;
 		error |= export_put_entry(e, d->first_entry + (int64_t)i,
-		    d->time_ms, d->payloads[i]);
+		    d->time_ms, (int64_t)length, d->payloads[i]);
+	}
 	return (error);
 }
 

@@ -13,6 +13,7 @@ is_adjacent(const struct progress *end, const struct progress *next,
     bool is_empty)
 {
 	return (next->id == end->id && next->key_id == end->key_id &&
+	    next->is_masked == end->is_masked &&
 	    next->delim_len == end->delim_len &&
 	    next->head.end == end->head.end &&
 	    next->head.hash == end->head.hash && !next->before_delim &&
@@ -33,6 +34,7 @@ position_continue(const struct bk_ledger_meta *parked,
 	(void)snprintf(key, sizeof(key), "%.*s", (int)c->len,
 	    (const char *)c->value);
 	if (!position_is_source(parked, key) ||
+	    bk_ledger_has_gaps(parked) != bk_ledger_has_gaps(next) ||
 	    !position_get_start(parked, &start) ||
 	    position_get(parked, key, &end) != BK_OK ||
 	    position_get(next, key, &p) != BK_OK)

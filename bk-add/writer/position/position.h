@@ -8,7 +8,7 @@
  * Each ledger holds one contiguous range of one generation, and records the
  * position at its first entry. The position at its end follows from its length
  * and number of entries, because every entry except the last is followed by one
- * delimiter in the file.
+ * delimiter in the file. The length includes the lines that --omit has dropped.
  *
  * Every writer copies the positions of all files from the previous ledger to the
  * next one. Retention does the same when it replaces a log's last ledger.
@@ -24,6 +24,13 @@
 /* The size of a compressed generation that has not been read to its end. It is
  * also the limit on offsets, which keeps their sums from overflowing. */
 #define SIZE_UNKNOWN (INT64_MAX / 4)
+
+/* The part of a masked generation that earlier runs have read. Their masks are unknown, so a
+ * new mark may cover only those of its bytes that one of their marks has covered. */
+struct inherited {
+	int64_t stored_end, seen_end;
+	struct mark head, last;
+};
 
 /* How far one generation is stored. */
 struct progress {
@@ -42,6 +49,11 @@ struct progress {
 	 * marks recently stored bytes. `seen` marks the end of the file at the
 	 * last check, whether or not it is stored. */
 	struct mark head, last, seen;
+	bool
+	    is_masked; /* True if any run has read the generation with --mask. */
+	/* These members are not stored. position_get_start() sets `has_gaps`. */
+	struct inherited inherited;
+	bool has_gaps;
 };
 
 /* What is known about the rotated files that precede the first run. */

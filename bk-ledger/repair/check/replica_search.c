@@ -7,6 +7,7 @@
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/reader/replica_scan.h"
+#include "client/name/shipper_state.h"
 #include "crypto/encrypt.h"
 #include "env/fiber.h"
 #include "meta/ledger/tree.h"
@@ -173,6 +174,17 @@ record_comparison(enum copy_verdict *verdict, bool matches)
 		*verdict = matches ? COPY_ACCEPTED : COPY_FOREIGN;
 }
 
+/* Return whether the lengths of two entries allow that they are consecutive. */
+static bool
+may_precede(const struct bk_ledger_meta *m, const struct sample *own,
+    const struct sample *next)
+{
+	uint64_t gap =
+	    (uint64_t)next->length - next->size - (uint64_t)own->length;
+
+	return (gap == 0 || (bk_ledger_has_gaps(m) && gap <= INT32_MAX));
+}
+
 static void
 compare_sample(struct replica_search *s, int64_t entry,
     const struct sample *own, enum copy_verdict *verdict)
@@ -200,9 +212,7 @@ compare_sample(struct replica_search *s, int64_t entry,
 		record_comparison(verdict,
 		    own->size == other.size && own->checksum == other.checksum);
 	else if (!is_encrypted && read_accepted(s, entry + 1, &other))
-		record_comparison(verdict,
-		    (uint64_t)own->length + other.size ==
-			(uint64_t)other.length);
+		record_comparison(verdict, may_precede(m, own, &other));
 }
 
 /* Judge a copy that has entries, and return whether it is accepted. */

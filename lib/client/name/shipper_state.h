@@ -16,7 +16,13 @@
 #define BK_POSITIONS_KEY "bk.positions"
 /* The key that names the position of the file that the entries come from. */
 #define BK_SOURCE_KEY "bk.source"
-#define BK_POSITION_VERSION 2
+/* The key of a ledger whose length may include lines that were omitted. Like the origin, it
+ * has the prefix of a position, which the gate allows, and a value that starts with 0. */
+#define BK_GAPS_KEY BK_FILE_KEY_PREFIX "gaps"
+/* A shipper starts a new ledger after it has omitted about this many bytes in a row. */
+#define BK_GAP_MAX (64 << 20)
+/* The newest version of a position. Only one with a masked generation needs it. */
+#define BK_POSITION_VERSION 3
 
 /* The indexes of the numbers with which every version of a position starts. */
 enum {
@@ -29,6 +35,12 @@ enum {
 	BK_POSITION_DELIM,
 	BK_POSITION_COMMON
 };
+
+static inline bool
+bk_ledger_has_gaps(const struct bk_ledger_meta *m)
+{
+	return (bk_ledger_meta_custom(m, BK_GAPS_KEY) != NULL);
+}
 
 /* Move the position of the source file from the start to the end of `m`, a
  * closed ledger with entries and a known length. Return false if a number is out

@@ -10,7 +10,7 @@ ship() {
 	local seed
 	for seed in "${@:2}"; do
 		TMPDIR=$dir "$top/t/random/shipping/run" ${records:+--records} ${plain:+--plain} \
-		    "$1" "$seed" >steps 2>&1 3>&- 4>&- ||
+		    ${rules:+--rules} "$1" "$seed" >steps 2>&1 3>&- 4>&- ||
 		    fail "$(grep -A 5 '^FAILED' steps; tail -n 180 steps)" || return
 	done
 }
@@ -57,6 +57,13 @@ ship() {
 	local plain=yes
 	ship logrotate 1 2 5
 	ship svlogd 1
+}
+
+# bats test_tags=release
+@test "each remaining line is stored exactly once if --omit and --mask change" {
+	local rules=yes
+	ship logrotate 1
+	BK_TEST_ADMITTED=1 ship logrotate 2
 }
 
 # Each seed below has exposed a fault.

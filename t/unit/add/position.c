@@ -100,7 +100,7 @@ test_newer(void)
 
 	tap_case("a position of a newer format is neither used nor expired");
 	ledger_init(&m, &f);
-	f.v[BK_POSITION_FORMAT]++;
+	f.v[BK_POSITION_FORMAT] = BK_POSITION_VERSION + 1;
 	set_fields(&m, KEY, &f);
 	is_int(position_get(&m, KEY, &p), BK_ENEWER, "bk-ship refuses it");
 	bk_ledger_meta_init(&next);

@@ -6,13 +6,17 @@ import static org.junit.Assert.assertTrue;
 import harness.Cluster;
 import harness.LiveWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Enumeration;
 import java.util.stream.IntStream;
 import org.apache.bookkeeper.client.BookKeeper.DigestType;
 import org.apache.bookkeeper.client.LedgerEntry;
 import org.apache.bookkeeper.client.LedgerHandle;
 import org.junit.ClassRule;
+import org.junit.Rule;
 import org.junit.Test;
+import org.junit.rules.TemporaryFolder;
 
 /** The Java client reads and recovers the compressed batches that bk-add wrote. */
 public class BatchedLedgerTest extends ClientTest {
@@ -22,6 +26,9 @@ public class BatchedLedgerTest extends ClientTest {
     private static final int COUNT = 3000;
     private static final String[] LINES = IntStream.range(0, COUNT)
         .mapToObj(i -> "x".repeat(i % 90) + i).toArray(String[]::new);
+
+    @Rule
+    public final TemporaryFolder folder = new TemporaryFolder();
 
     @Override
     protected Cluster cluster() {
@@ -39,6 +46,20 @@ public class BatchedLedgerTest extends ClientTest {
     @Test
     public void stripedLedgerIsRecoveredAndRead() throws Exception {
         recoverAndRead("crc32c", DigestType.CRC32C, 2);
+    }
+
+    @Test
+    public void ledgerWithOmittedLinesIsRead() throws Exception {
+        Path file = folder.newFile().toPath();
+        String name = "omitted-" + protocol;
+        Files.writeString(file, "noise\n" + String.join("\nnoise\n", LINES) + "\n");
+        CLUSTER.run(null, "bk-ship", "--plain", "--omit", "noise", name, file.toString()).ok();
+        String id = CLUSTER.run(null, "bk-read", "-c", "1", "-o", "%l", name).ok().text();
+        try (LedgerHandle reader = client.openLedger(Long.parseLong(id.trim()),
+                DigestType.CRC32C, new byte[0])) {
+            assertEquals(Files.size(file) - COUNT, reader.getLength());
+            assertEquals(COUNT, check(reader.readEntries(0, COUNT - 1), 0));
+        }
     }
 
     /** Kills bk-add after a burst, and lets the Java client take over. */

@@ -67,7 +67,7 @@ write_export(struct sample s)
 		failed |= export_put_ledger(&e, FIRST_POSITION + (uint64_t)i,
 		    EXPORTED + i, &m);
 		for (int64_t id = 0; id <= i; id++)
-			failed |= export_put_entry(&e, id, 1,
+			failed |= export_put_entry(&e, id, 1, 0,
 			    (struct bk_bytes){zeros, s.entry_len});
 	}
 	if (failed != 0 || (!s.lacks_end && export_put_end(&e) != 0))
