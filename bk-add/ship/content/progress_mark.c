@@ -210,17 +210,3 @@ progress_heads_differ(const struct progress *a, const struct progress *b)
 	return (a->key_id == b->key_id && a->head.blind == b->head.blind &&
 	    a->head.hash != b->head.hash);
 }
-
-struct mark
-mark_of_file(const struct sample *s, struct content *c,
-    const struct bk_encrypt_key *key)
-{
-	return (progress_mark(&(struct progress){0}, s, c, key));
-}
-
-struct mark
-mark_of_head(const struct sample *s, struct content *c,
-    const struct bk_encrypt_key *key)
-{
-	return (progress_mark_head(&(struct progress){0}, s, c, key));
-}

@@ -7,6 +7,7 @@
 #include "bk-add/ship/history/history_impl.h"
 
 #include "base/array.h"
+#include "bk-add/ship/content/progress_mark.h"
 #include "bk-add/ship/history/versions.h"
 #include "bk-add/ship/source/names.h"
 #include "bk-add/writer/append/backward.h"
@@ -103,7 +104,7 @@ history_skip_copy(struct history *h, struct generation *g)
 		return;
 	for (const struct progress *p = h->imported;
 	     p < h->imported + h->nimported; p++) {
-		if (p->key_id != g->p.key_id || p->head.hash != g->p.head.hash)
+		if (p->key_id != g->p.key_id || progress_heads_differ(p, &g->p))
 			continue;
 		if (size == -1)
 			size = content_size(g->file);
