@@ -1,0 +1,70 @@
+/* follow_rules.c - finds out whether a new reader begins inside a line that was cut. */
+#include "bk-add/ship/follow/follow_impl.h"
+
+#include "format/split/splitter_parts.h"
+
+#include <sys/param.h>
+
+/* This covers the largest part that a container runtime writes, with all bytes escaped. */
+#define ENVELOPES_SIZE (128 * 1024)
+
+/* Return the generation whose stored part precedes the reader's first line, or NULL. */
+static struct generation *
+find_preceding(const struct follow *f)
+{
+	struct generation *g = f->reader->g, *previous = NULL;
+
+	if (g->p.offset > progress_start(&g->p))
+		return (g);
+	for (size_t i = 0; i < f->source.n; i++) {
+		if (f->source.generations[i] == g)
+			return (previous);
+		if (f->source.generations[i]->p.offset > 0)
+			previous = f->source.generations[i];
+	}
+	return (NULL);
+}
+
+static void
+recall_cuts(struct follow *f, struct generation *g)
+{
+	static uint8_t text[ENVELOPES_SIZE];
+	int64_t len = MIN(g->p.offset - progress_start(&g->p), ENVELOPES_SIZE);
+
+	f->rules = (struct rules_input){0};
+	if (f->source.framing->container && g->file != NULL &&
+	    content_open(g->file) == 0 &&
+	    content_read(g->file, text, (size_t)len, g->p.offset - len) == len)
+		rules_recall(&f->rules, (struct bk_bytes){text, (size_t)len});
+	else if (g == f->reader->g)
+		rules_recall(&f->rules,
+		    (struct bk_bytes){f->reader->stored.data,
+			f->reader->stored.len});
+	else
+		f->rules.is_cut[0] = g->p.before_delim;
+	if (g == f->reader->g || g->file == NULL)
+		return;
+	content_drop_decoder(g->file);
+	generation_rest(g);
+}
+
+void
+follow_prepare_rules(struct follow *f)
+{
+	struct generation *g = f->reader->g, *preceding;
+	bool is_start = g->p.offset == progress_start(&g->p);
+	bool continues =
+	    f->ruled_generation == g->p.id && f->ruled_offset == g->p.offset;
+
+	if (!rules_have_omit() && !rules_have_mask())
+		return;
+	bk_splitter_await_parts(f->reader->splitter);
+	if (continues)
+		return;
+	/* The file before a new one may be gone, so use what was read of it. */
+	if (!is_start || f->ruled_generation == 0) {
+		if ((preceding = find_preceding(f)) != NULL)
+			recall_cuts(f, preceding);
+	}
+	f->rules.is_inside_line &= !is_start;
+}
