@@ -447,7 +447,7 @@ run_zookeeper() {
 restart_zookeeper() {
 	run_zookeeper "$ZK_HOME" </dev/null >"$ZK_HOME/log" 2>&1 3>&- 4>&- &
 	export ZK_PID=$!
-	if ! wait_until 60 zookeeper_answers; then
+	if ! wait_until 180 zookeeper_answers; then
 		tail -n 20 "$ZK_HOME/log"
 		return 1
 	fi
