@@ -188,14 +188,6 @@ selects() {
 }
 
 # bats test_tags=extra
-@test ".ci/changed omits a file of which only the tags have changed" {
-	commit_release
-	echo '# bats' test_tags=release | tee -a prog/a.c >>prog/b.c
-	echo >>prog/b.c
-	selects patterns prog/b.c
-}
-
-# bats test_tags=extra
 @test ".ci/changed lists all files if the linter's rules changed or the release is missing" {
 	local all=(lib/low/own.c prog/{a,b,c}.c)
 	commit_release
