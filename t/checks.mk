@@ -1,15 +1,15 @@
 # Runs tests, benchmarks and linters; see t/README. The Makefile includes this file.
 
 .PHONY: prepare-quick prepare-full prepare-java prepare-deep check check-rest \
-	check-release check-long check-vm check-all check-unit check-bats check-ops \
+	check-wide check-release check-long check-vm check-all check-unit check-bats check-ops \
 	check-recipes check-interop check-deep explore mutants sweep coverage soak bench \
 	lint print-warnings format
 
 run_tests = BUILD=$(BUILD) t/run $(RUN_OPTIONS)
 
 # Only "make check" can do without ZooKeeper.
-check-rest check-release check-long check-vm check-all check-unit check-bats check-ops \
-    check-recipes check-interop check-deep explore mutants sweep coverage soak bench \
+check-rest check-wide check-release check-long check-vm check-all check-unit check-bats \
+    check-ops check-recipes check-interop check-deep explore mutants sweep coverage soak bench \
     lint: export ZOOKEEPER = yes
 
 prepare-quick:
@@ -37,16 +37,21 @@ check:
 # .ci/run calls this after "make check"; t/README describes the selection.
 check-rest: prepare-full
 	@$(parallel) sanitized-tests SAN=1
-	-t/interop/run --compile-main
+	-t/interop/run --classpath latest >/dev/null
 	TEST_STRIDE=3 $(run_tests) ci
+
+check-wide: prepare-java
+	@$(parallel) sanitized-tests SAN=1
+	TEST_STRIDE=3 $(run_tests) wide
 
 # The checks take long, so a failure in one of them does not stop the others.
 check-release: prepare-java
 	@$(parallel) fuzz
-	@$(parallel) system-tests SAN=1
+	@$(parallel) system-tests sanitized-tests SAN=1
 	@.ci/install lint apache
 	.ci/idle .ci/lint >$(BUILD)/lint.out 2>&1 & failed=; \
 	trap 'kill -s TERM -- -$$!; exit 130' INT TERM; \
+	TEST_STRIDE=3 $(run_tests) wide || failed="$$failed wide"; \
 	FUZZ_SECONDS=5 FUZZ_SEED=1 $(run_tests) release || failed="$$failed tests"; \
 	t/mutants/run || failed="$$failed mutants"; \
 	t/mutants/sweep/run || failed="$$failed sweep"; \

@@ -279,6 +279,17 @@ counts() {
 		zk t/system/both.bats release	costly
 	END
 	sed -E 's/^(san-)?(\S+) .*\t(.*)/\3 \2/' listed | diff - ran
+
+	# After a release, its files belong to the suite wide, and only new ones to ci.
+	cd tree
+	git init -q
+	git add t/system/both.bats
+	git -c user.name=test -c user.email=test@example.org commit -q -m release
+	mkdir -p t/upgrade
+	git rev-parse HEAD >t/upgrade/newest-release
+	[ "$(t/run -l ci | grep -F .bats)" = 'san-zk t/system/only.bats ci' ]
+	t/run -l wide | grep -F .bats | diff - <(printf '%s\n' \
+	    'local t/system/both.bats ci' 'zk t/system/both.bats specific')
 }
 
 # bats test_tags=extra

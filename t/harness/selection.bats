@@ -61,7 +61,7 @@ is_in_code() {
 }
 
 # bats test_tags=root
-@test "a target runs each case, and CI runs all unit tests with sanitizers" {
+@test "a target runs each case, and each unit test runs in CI and with sanitizers" {
 	local target
 	for target in check check-rest; do
 		grep -qE "^step .* make $target( |\$)" "$top/.ci/run"
@@ -78,10 +78,12 @@ is_in_code() {
 	# The check notices an omission.
 	omitted_by ci <wanted | grep -q '^t/install/packages.bats'
 
+	cases_of check-wide >wide
 	grep -P '^\S+ \S+ release\t' release >tagged
 	tests_in t | grep -F .bats | grep -vFf <(files_of 'long|recipes|soak|memcheck') |
-	    omitted_by ci tagged | diff /dev/null -
-	grep '^san-unit' ci >sanitized
+	    omitted_by ci wide tagged | diff /dev/null -
+	tests_in t/unit | omitted_by ci | diff /dev/null -
+	grep -h '^san-unit' ci wide >sanitized
 	tests_in t/unit | omitted_by sanitized | diff /dev/null -
 }
 
