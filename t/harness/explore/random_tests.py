@@ -68,8 +68,9 @@ def all_tests(build: str) -> list[Test]:
         Test("plain", seed_after("t/random/shipping/run", "--plain", "logrotate")),
         Test("records", seed_after("t/random/shipping/run", "--records", "logrotate")),
         Test("omit/own", seed_after("t/random/shipping/run", "--rules", "logrotate")),
-        Test("omit/admitted", seed_after("env", "BK_TEST_ADMITTED=1", "t/random/shipping/run",
-                                          "--rules", "logrotate")),
+        Test("omit/admitted", seed_after("env", "BK_TEST_ADMITTED=1",
+                                         "t/random/shipping/run", "--rules",
+                                         "logrotate")),
         Test("readme", seed_after("t/random/shipping/run", "readme")),
         *(Test(f"rules/{name}", seed_after("t/random/rules/run", name))
           for name in ("journal", "listen")),
