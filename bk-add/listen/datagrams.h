@@ -12,8 +12,8 @@ struct datagrams;
 struct datagrams *datagrams_new(struct bk_loop *loop, const struct options *o,
     const struct endpoints *e, struct bk_wake *wake);
 void datagrams_free(struct datagrams *d);
-/* Get the oldest datagram that passes message.h. It is valid until the next call. Return false if none
- * arrived by the monotonic time `until`. */
+/* Get the oldest datagram that is not omitted, after message_prepare(). It is valid until
+ * the next call. Return false if none arrived by the monotonic time `until`. */
 bool datagrams_next(struct datagrams *d, int64_t until,
     struct bk_input_item *item);
 /* Return the prefix of --with-sender for that datagram, and its arrival time. */

@@ -37,8 +37,9 @@ int decoder_put(struct decoder *d, struct bk_bytes input);
 /* Make decoder_next() return an incomplete entry too. More input may follow afterwards.
  * `is_complete` is true if the entry lacks only its delimiter. */
 void decoder_flush(struct decoder *d, bool is_complete);
-/* Get the next entry that passes message.h. It is valid until the decoder is next changed. Return BK_OK,
- * BK_ENOENTRY, BK_ENOMEM, or BK_EPROTO if the connection must be refused. */
+/* Get the next entry that is not omitted, after message_prepare(). It is valid until the
+ * decoder is next changed. Return BK_OK, BK_ENOENTRY, BK_ENOMEM, or BK_EPROTO if the
+ * connection must be refused. */
 enum bk_status decoder_next(struct decoder *d, struct bk_input_item *item);
 /* Report that the sender has paused. Return the monotonic time at which to call
  * decoder_end_record() if the pause lasts, or BK_FOREVER. */

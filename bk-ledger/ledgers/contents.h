@@ -19,8 +19,8 @@ struct log_part {
 	struct ledger_size size;
 	/* The size and the times come from the ledger's note. */
 	bool is_parked;
-	bool
-	    has_gaps; /* See BK_GAPS_KEY. Only CONTENTS_EACH is sure to set this. */
+	/* See BK_GAPS_KEY. Only CONTENTS_EACH is sure to set this. */
+	bool has_gaps;
 	/* The times of the oldest and newest entry, or BK_TIME_UNKNOWN. */
 	int64_t first_ms, last_ms;
 	/* The creation time, if the ledger has no summary and its times come from the

@@ -67,8 +67,8 @@ struct export_decoder {
 	struct bk_ledger_meta meta;
 	/* Set by EXPORT_RUN. The payloads point into `input`. */
 	int64_t first_entry, time_ms;
-	int64_t
-	    length; /* The ledger's length after the first entry, or -1 without gaps. */
+	/* The ledger's length after the first entry, or -1 without gaps. */
+	int64_t length;
 	struct bk_bytes payloads[EXPORT_RUN_MAX];
 	size_t npayloads;
 

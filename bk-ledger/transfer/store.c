@@ -62,7 +62,7 @@ struct copy {
 	struct bk_ledger_times times;
 	struct bk_buf held;
 	size_t bytes; /* The payload bytes passed to `writer`. */
-	int64_t gaps; /* What its length has besides those. */
+	int64_t gaps; /* The omitted bytes that its length also includes. */
 	struct bk_writer *writer;
 	struct bk_event writable;
 	bool

@@ -19,9 +19,10 @@ struct tail {
 	struct filter *filter;   /* The caller sets this member. */
 	bool filters;            /* True if the process applies the matches. */
 	bool omits; /* True if they omit the entry of tail_peek(). */
-	struct stamp
-	    omitted; /* The last entry that they or --omit have discarded. */
-	/* The count of the former since the last renewal, and passed.number at the last periodic one. */
+	/* The last entry that the matches or --omit have discarded. */
+	struct stamp omitted;
+	/* The entries that the matches have discarded since the last renewal, and
+	 * passed.number at the last periodic renewal. */
 	uint64_t nomitted, renewed_at;
 	uint64_t missed; /* The number of an entry that is overdue, or 0. */
 	/* The position, or a later entry that was supplied or omitted. */

@@ -28,7 +28,8 @@ is_inherited_secret(const struct inherited *from, int64_t offset)
 	    !mark_covers(&from->last, offset));
 }
 
-/* Mask the sample and up to `before` and `after` more bytes. The next call ends the view. */
+/* Mask the sample and up to `before` and `after` more bytes. The view is valid until the
+ * next call. */
 static struct view
 view_of(const struct progress *p, const struct sample *s, struct content *c,
     int64_t before, size_t after)
@@ -58,7 +59,7 @@ view_of(const struct progress *p, const struct sample *s, struct content *c,
 	return ((struct view){start, text});
 }
 
-/* Every line has a delimiter, so that tells no file from another. */
+/* Masks and delimiters are alike in all files, so they cannot identify one. */
 static bool
 is_distinctive(uint8_t byte)
 {

@@ -49,8 +49,8 @@ struct progress {
 	 * marks recently stored bytes. `seen` marks the end of the file at the
 	 * last check, whether or not it is stored. */
 	struct mark head, last, seen;
-	bool
-	    is_masked; /* True if any run has read the generation with --mask. */
+	/* True if any run has read the generation with --mask. */
+	bool is_masked;
 	/* These members are not stored. position_get_start() sets `has_gaps`. */
 	struct inherited inherited;
 	bool has_gaps;
