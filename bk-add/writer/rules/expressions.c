@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "bk-add/writer/rules/line_rules.h"
+#include "format/format.h"
 #include "format/split/regex.h"
 
 #include <inttypes.h>
@@ -14,6 +15,8 @@
 struct rule {
 	const char *pattern;
 	struct bk_regex *regex;
+	/* If `regex` matches characters, a mask also uses this form for a line that is not UTF-8. */
+	struct bk_regex *bytes;
 	bool may_anchor_end;
 	bool has_matched; /* This refers to the current entry. */
 	uint64_t entries;
@@ -37,6 +40,37 @@ struct marks {
 static struct rule_set omits = {.option = "omit", .fallback = "storing"};
 static struct rule_set masks = {.option = "mask", .fallback = "masking all of"};
 
+/* Return whether a pattern has a non-ASCII character or a property such as \p{Han}. */
+static bool
+needs_characters(const char *pattern)
+{
+	bool is_escaped = false;
+
+	for (const char *p = pattern; *p != '\0'; p++) {
+		if ((uint8_t)*p >= 0x80 ||
+		    (is_escaped && strchr("pP", *p) != NULL))
+			return (true);
+		is_escaped = !is_escaped && *p == '\\';
+	}
+	return (false);
+}
+
+static struct rule
+compile_rule(const char *name, const char *pattern)
+{
+	struct rule r = {.pattern = pattern,
+	    .may_anchor_end = strchr(pattern, '$') != NULL ||
+		strcasestr(pattern, "\\z") != NULL};
+
+	if (needs_characters(pattern))
+		r.regex = bk_regex_option(NULL, pattern, BK_REGEX_UNICODE);
+	if (r.regex != NULL)
+		r.bytes = bk_regex_option(NULL, pattern, 0);
+	else
+		r.regex = bk_regex_option(name, pattern, BK_REGEX_SECRET);
+	return (r);
+}
+
 static void
 compile(struct rule_set *s, const char *const *patterns, size_t n)
 {
@@ -50,10 +84,7 @@ compile(struct rule_set *s, const char *const *patterns, size_t n)
 			continue;
 		(void)snprintf(name, sizeof(name), "%s, expression %zu",
 		    s->option, s->n + 1);
-		s->all[s->n++] = (struct rule){.pattern = p,
-		    .regex = bk_regex_option(name, p, BK_REGEX_SECRET),
-		    .may_anchor_end =
-			strchr(p, '$') != NULL || strcasestr(p, "\\z") != NULL};
+		s->all[s->n++] = compile_rule(name, p);
 	}
 }
 
@@ -78,16 +109,16 @@ rules_have_mask(void)
 }
 
 static int
-find(struct rule_set *s, const struct rule *r, struct bk_bytes line,
+find(struct rule_set *s, struct bk_regex *regex, struct bk_bytes line,
     size_t from, struct bk_bytes *match)
 {
-	int result = bk_regex_find(r->regex, line, from, match);
+	int result = bk_regex_find(regex, line, from, match);
 
 	if (result == -1 && !s->has_failed) {
 		s->has_failed = true;
 		bk_log(BK_LOG_WARNING,
 		    "option --%s: cannot match a line: %s; %s such lines",
-		    s->option, bk_regex_error(r->regex), s->fallback);
+		    s->option, bk_regex_error(regex), s->fallback);
 	}
 	return (result);
 }
@@ -138,7 +169,8 @@ expressions_omit(struct bk_bytes text)
 		struct bk_bytes line = {text.data, len}, match;
 
 		do
-			r->has_matched = find(&omits, r, line, 0, &match) == 1;
+			r->has_matched =
+			    find(&omits, r->regex, line, 0, &match) == 1;
 		while (!r->has_matched && trim_return(r, &line));
 		omits.has_matched |= r->has_matched;
 	}
@@ -161,13 +193,14 @@ mark(struct marks *m, size_t at, size_t len)
 }
 
 static void
-mark_matches(struct marks *m, struct rule *r, struct bk_bytes line, size_t at)
+mark_form(struct marks *m, struct rule *r, struct bk_regex *regex,
+    struct bk_bytes line, size_t at)
 {
 	struct bk_bytes match;
 	int result;
 
 	for (size_t from = 0, start; from < line.len &&
-	     (result = find(&masks, r, line, from, &match)) != 0;
+	     (result = find(&masks, regex, line, from, &match)) != 0;
 	     from = MAX(from + 1, start + match.len)) {
 		if (result == -1)
 			match = line;
@@ -175,6 +208,15 @@ mark_matches(struct marks *m, struct rule *r, struct bk_bytes line, size_t at)
 		mark(m, at + start, match.len);
 		r->has_matched |= match.len > 0;
 	}
+}
+
+static void
+mark_matches(struct marks *m, struct rule *r, struct bk_bytes line, size_t at)
+{
+	mark_form(m, r, r->regex, line, at);
+	/* A match of characters ends at an invalid byte, which may lie inside a secret. */
+	if (r->bytes != NULL && !bk_utf8_valid(line))
+		mark_form(m, r, r->bytes, line, at);
 }
 
 /* Nothing is overwritten yet, so no rule hides the context of another. */

@@ -45,6 +45,18 @@ previews() {
 	previews 'ping\nk=a\nb\0ping\0' 'ping\nk=*\nb\0' -0 --mask 'k=\K[^&]+' --omit ping
 }
 
+@test "an expression with a non-ASCII character or a property matches characters" {
+	previews 'Ключ=яд x\n' 'Ключ=**** x\n' --mask '(?i)ключ=\K\w+'
+	previews 'é\nö\nk=Jü\n' 'é\nk=***\n' --omit '[äö]' --mask 'k=\K\p{L}+'
+	previews 'é=a\377b c\n' 'é=*** c\n' --mask 'é=\K\S+'
+}
+
+@test "the attributes of Docker's envelope are masked" {
+	local start='{"log":"a\\n","stream":"stdout","attrs":{"A":"b","URL":"?token='
+	local end='\\""},"time":"2026-01-01T10:00:00Z"}\n'
+	previews "${start}ab$end" "$start**$end" --container --mask "$token"
+}
+
 @test "the parts of a container's line are one line, and its envelopes stay valid" {
 	local out='2026-01-01T10:00:00Z stdout' err='2026-01-01T10:00:00Z stderr'
 	local end='","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
