@@ -48,6 +48,20 @@ socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(
 	says 'a noise token=****** noise b later'
 }
 
+@test "1 KiB is masked on each side of a cut by journald or a container runtime" {
+	{ printf '%49146s' '' && printf '%s\n' token=secret next; } | journal_send
+	wait_until 60 has_messages 3
+	(with_journal python3 -c 'import socket
+for fields in ("a\nCONTAINER_ID=1\nCONTAINER_PARTIAL_MESSAGE=true", "b\nCONTAINER_ID=2",
+               "c\nCONTAINER_ID=1\nPRIORITY=3", "d\nCONTAINER_ID=1", "e\nCONTAINER_ID=1",
+               "f\nCONTAINER_ID=3\nCONTAINER_PARTIAL_ORDINAL=2"):
+    socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(
+        f"SYSLOG_IDENTIFIER=test\nMESSAGE={fields}\n".encode(), "/run/systemd/journal/socket")')
+	wait_until 60 has_messages 9
+	quietly --mask 'token=\K\w+' -- -t test -n all
+	says "$(printf '%1024s' '' | tr ' ' '*') ****** next * b c * e *"
+}
+
 @test "a flush repeats no entry among simultaneous masked and omitted ones" {
 	local rules=(--omit ^noise --mask 'token=\K.*' -- -t test)
 	say_at_once token=1 noise token=1 noise token=2 noise
