@@ -347,17 +347,21 @@ spares_running_writer() {
 		"GET /healthzone HTTP/1.1" 200 "Authorization: Bearer ***********" 17
 		postgres://ann:******@db:5432/shop redis://:***@cache
 		"GET /login?user=ann&password=******&next=1 HTTP/1.1"
+		{"a":"\"GET /?x\u0026password=****\u0026y","b":"\nBearer ******","c":"db:\/\/u:**@h"}
+		{"a":"\"GET /?password=***","b":"/?auth=Bearer%20**&amp;password=**"}
 		card=**************** or *******************, *************** or *****************.
 		1740787200 1740787200123 1740787200123456 1740787200123456789 20250301120000 0.4111111111111111
 		2025-03-01 12:00:00 2025030112000012 41111111-1111-1111-1111-411111111111 a4111111111111111
 		{"url":"http://host:8080","mail":"ann@example.org"} http://host:8080/a@b 4111 1111 1111 order 41111111111
 	END
-	cat - <(tail -n +5 expected) >access.log <<-'END'
+	cat - <(tail -n +7 expected) >access.log <<-'END'
 		"GET /healthz HTTP/1.1" 200
 		"GET /healthzone HTTP/1.1" 200 "Authorization: Bearer eyJ.a-b_c/=" 17
 		postgres://ann:p@s:s1@db:5432/shop redis://:abc@cache
 		"HEAD /readyz?verbose HTTP/1.1" 200
 		"GET /login?user=ann&password=s3%20t&next=1 HTTP/1.1"
+		{"a":"\"GET /?x\u0026password=a\\b\u0026y","b":"\nBearer ab\/cd","c":"db:\/\/u:pw@h"}
+		{"a":"\"GET /?password=a\"","b":"/?auth=Bearer%20ab&amp;password=cd"}
 		card=4111111111111111 or 5500-0000-0000-0004, 378282246310005 or 3782 822463 10005.
 	END
 	follow
