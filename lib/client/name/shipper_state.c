@@ -3,6 +3,7 @@
 
 #include "client/core/lost.h"
 #include "client/core/placement.h"
+#include "client/name/masked_journal.h"
 #include "crypto/encrypt.h"
 
 #include <bsd/string.h>
@@ -15,6 +16,9 @@
 
 /* A limit on offsets that keeps their sums from overflowing. */
 #define OFFSET_MAX (INT64_MAX / 4)
+/* Version 2 of the journal's position has this after its first line, and ends its other
+ * lines with tabs. */
+#define MASKED_VERSION "2\t"
 /* A quote inside a JSON string is escaped, so no value can contain this. */
 #define MEMBER "\"__CURSOR\":\""
 /* The number of entries that are read to find the rank of the last one. */
@@ -190,18 +194,19 @@ bk_journal_advance(struct bk_journal_position *p, const char *cursor)
 
 static enum bk_status
 write_key(struct bk_ledger_meta *m, const char *key,
-    const struct bk_journal_position *p)
+    const struct bk_journal_position *p, bool is_masked)
 {
 	struct bk_buf value = {0};
-	int failed = bk_buf_printf(&value, "%s\n%s\n%zu\n", p->stored, p->split,
-	    p->parts);
+	char end = is_masked ? '\t' : '\n';
+	int failed = bk_buf_printf(&value, "%s\n%s%s%c%zu%c", p->stored,
+	    is_masked ? MASKED_VERSION : "", p->split, end, p->parts, end);
 
 	if (p->has_boots) {
 		failed |= bk_buf_printf(&value, "%" PRIx64, p->rank);
 		for (size_t i = 0; i < p->nboots; i++)
 			failed |=
 			    bk_buf_printf(&value, " %" PRIx64, p->boots[i]);
-		failed |= bk_buf_printf(&value, "\n");
+		failed |= bk_buf_printf(&value, "%c", end);
 	}
 	if (failed == 0)
 		failed = bk_ledger_meta_set_custom(m, key, bk_buf_head(&value),
@@ -213,21 +218,37 @@ write_key(struct bk_ledger_meta *m, const char *key,
 enum bk_status
 bk_journal_record(struct bk_ledger_meta *m, const struct bk_journal_position *p)
 {
-	return (write_key(m, BK_JOURNAL_KEY, p));
+	return (write_key(m, BK_JOURNAL_KEY, p, false));
+}
+
+enum bk_status
+bk_journal_record_masked(struct bk_ledger_meta *m,
+    const struct bk_journal_position *p)
+{
+	return (write_key(m, BK_JOURNAL_KEY, p, true));
+}
+
+static bool
+is_masked_key(const struct bk_custom *key)
+{
+	static const char start[] = "\n" MASKED_VERSION;
+
+	return (key->len > 0 &&
+	    memmem(key->value, key->len, start, strlen(start)) != NULL);
 }
 
 /* Read the optional line of the rank and the boots. */
 static void
-read_boots(struct bk_journal_position *p, struct bk_bytes rest)
+read_boots(struct bk_journal_position *p, struct bk_bytes rest, char terminator)
 {
 	const uint8_t *end =
-	    rest.len > 0 ? memchr(rest.data, '\n', rest.len) : NULL;
+	    rest.len > 0 ? memchr(rest.data, terminator, rest.len) : NULL;
 	const char *at = (const char *)rest.data;
 	char *next;
 
 	p->rank = p->nboots = 0;
 	p->has_boots = false;
-	/* The newline ends the last number. */
+	/* The terminator ends the last number. */
 	for (; end != NULL && isxdigit((unsigned char)*at) &&
 	     p->nboots < BK_JOURNAL_BOOTS;
 	     at = next + (*next == ' ')) {
@@ -244,14 +265,19 @@ read_key(struct bk_journal_position *p, const struct bk_custom *key)
 	struct bk_bytes value = {key->value, key->len};
 	char parts[BK_CURSOR_SIZE] = "";
 	char *const lines[] = {p->stored, p->split, parts};
+	char end = '\n';
 
 	for (size_t i = 0; i < 3; i++) {
-		if (value.len == 0 || !copy_until(value, '\n', lines[i]))
+		if (value.len == 0 || !copy_until(value, end, lines[i]))
 			return (false);
 		value = skip(value, strlen(lines[i]) + 1);
+		if (i == 0 && is_masked_key(key)) {
+			value = skip(value, strlen(MASKED_VERSION));
+			end = '\t';
+		}
 	}
 	p->parts = strtoul(parts, NULL, 10);
-	read_boots(p, value);
+	read_boots(p, value, end);
 	return (true);
 }
 
@@ -311,9 +337,15 @@ bk_journal_read_carried(const struct bk_ledger_meta *m,
 	return (key != NULL && read_key(p, key));
 }
 
+/* The carried key always has version 1. A release that cannot read it would ignore it, and
+ * store the whole journal again. */
 static enum bk_status
 carry_key(const struct bk_custom *key, struct bk_ledger_meta *next)
 {
+	struct bk_journal_position p;
+
+	if (key != NULL && is_masked_key(key) && read_key(&p, key))
+		return (write_key(next, BK_JOURNAL_CARRIED_KEY, &p, false));
 	if (key != NULL &&
 	    bk_ledger_meta_set_custom(next, BK_JOURNAL_CARRIED_KEY, key->value,
 		key->len) != 0)
@@ -351,7 +383,7 @@ bk_journal_carry(struct bk_client *c, int64_t id,
 	/* An unreadable entry must not block the writer, except during an outage. The
 	 * position at the ledger's start repeats entries, but omits none. */
 	if (status == BK_OK)
-		status = write_key(next, BK_JOURNAL_CARRIED_KEY, end);
+		status = write_key(next, BK_JOURNAL_CARRIED_KEY, end, false);
 	else if ((status = bk_placement_check_writable(c, m->ack_quorum)) ==
 	    BK_OK)
 		status = carry_key(start, next);
@@ -363,17 +395,19 @@ enum bk_status
 bk_shipper_state_carry(struct bk_client *c, int64_t id,
     const struct bk_ledger_meta *m, struct bk_ledger_meta *next)
 {
+	const struct bk_custom *key = bk_ledger_meta_custom(m, BK_JOURNAL_KEY);
 	enum bk_status status = carry_files(m, next);
 	struct bk_journal_position p = {0};
 	struct bk_reader *reader;
 
 	if (status != BK_OK)
 		return (status);
-	if (bk_ledger_meta_custom(m, BK_JOURNAL_KEY) == NULL)
+	if (key == NULL)
 		return (bk_journal_carry(c, id, m, NULL, next));
 	if ((status = bk_reader_open(c, id, NULL, &reader)) == BK_OK &&
 	    (status = bk_journal_read_end(reader, NULL, 0, &p)) == BK_OK)
-		status = bk_journal_record(next, &p);
+		status =
+		    write_key(next, BK_JOURNAL_KEY, &p, is_masked_key(key));
 	bk_reader_free(reader);
 	return (status);
 }
