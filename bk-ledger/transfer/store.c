@@ -199,8 +199,11 @@ add_run(struct copy *copy, int64_t first_entry, int64_t time_ms, int64_t length,
 		int64_t gap = length - (int64_t)(copy->bytes + payloads->len) -
 		    copy->gaps;
 
-		bk_writer_set_gap(copy->writer, gap);
-		copy->gaps += gap;
+		/* A ledger's length must not shrink, whatever the file states. */
+		if (gap > 0) {
+			bk_writer_set_gap(copy->writer, gap);
+			copy->gaps += gap;
+		}
 	}
 	return (status == BK_OK ? add_entries(copy, payloads, n) : status);
 }
