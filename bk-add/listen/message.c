@@ -12,7 +12,7 @@ message_prepare(const struct options *o, struct rules_input *rules,
 
 	if (o->feed.input.framing.line_time && item->cut.time.ms == 0)
 		item->cut.time = time_of_message(o, item->cut.payload);
-	if (!rules_have_omit() && !rules_have_mask())
+	if (!rules_have_any())
 		return (true);
 	/* The writer must not take further entries directly from the splitter. */
 	item->splitter = NULL;

@@ -56,7 +56,7 @@ follow_prepare_rules(struct follow *f)
 	bool continues =
 	    f->ruled_generation == g->p.id && f->ruled_offset == g->p.offset;
 
-	if (!rules_have_omit() && !rules_have_mask())
+	if (!rules_have_any())
 		return;
 	bk_splitter_await_parts(f->reader->splitter);
 	if (continues)

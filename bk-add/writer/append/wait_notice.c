@@ -41,7 +41,7 @@ put_command(struct bk_buf *out, const struct options *o)
 	int failed;
 
 	if ((*host == '\0' && *file == '\0') || service_is_self() ||
-	    rules_have_omit() || rules_have_mask())
+	    rules_have_any())
 		return (0);
 	for (char **word = o->argv + 1; *word != NULL; word++)
 		if (strchr(*word, end) != NULL)

@@ -108,6 +108,12 @@ rules_have_mask(void)
 	return (masks.n > 0);
 }
 
+bool
+rules_have_any(void)
+{
+	return (rules_have_omit() || rules_have_mask());
+}
+
 static int
 find(struct rule_set *s, struct bk_regex *regex, struct bk_bytes line,
     size_t from, struct bk_bytes *match)
