@@ -56,23 +56,25 @@ needs_characters(const char *pattern)
 }
 
 static struct rule
-compile_rule(const char *name, const char *pattern)
+compile_rule(const char *name, const char *pattern, int mode)
 {
 	struct rule r = {.pattern = pattern,
 	    .may_anchor_end = strchr(pattern, '$') != NULL ||
 		strcasestr(pattern, "\\z") != NULL};
 
 	if (needs_characters(pattern))
-		r.regex = bk_regex_option(NULL, pattern, BK_REGEX_UNICODE);
+		r.regex =
+		    bk_regex_option(NULL, pattern, mode | BK_REGEX_UNICODE);
 	if (r.regex != NULL)
-		r.bytes = bk_regex_option(NULL, pattern, 0);
+		r.bytes = bk_regex_option(NULL, pattern, mode);
 	else
-		r.regex = bk_regex_option(name, pattern, BK_REGEX_SECRET);
+		r.regex =
+		    bk_regex_option(name, pattern, mode | BK_REGEX_SECRET);
 	return (r);
 }
 
 static void
-compile(struct rule_set *s, const char *const *patterns, size_t n)
+compile(struct rule_set *s, const char *const *patterns, size_t n, int mode)
 {
 	s->all = rules_require(calloc(n + 1, sizeof(*s->all)));
 	for (size_t i = 0; i < n; i++) {
@@ -84,7 +86,7 @@ compile(struct rule_set *s, const char *const *patterns, size_t n)
 			continue;
 		(void)snprintf(name, sizeof(name), "%s, expression %zu",
 		    s->option, s->n + 1);
-		s->all[s->n++] = compile_rule(name, p);
+		s->all[s->n++] = compile_rule(name, p, mode);
 	}
 }
 
@@ -92,8 +94,9 @@ void
 expressions_compile(const char *const *omit, size_t nomit,
     const char *const *mask, size_t nmask)
 {
-	compile(&omits, omit, nomit);
-	compile(&masks, mask, nmask);
+	compile(&omits, omit, nomit, 0);
+	/* An empty match would hide the later alternatives of its expression. */
+	compile(&masks, mask, nmask, BK_REGEX_NOT_EMPTY);
 }
 
 bool

@@ -23,6 +23,7 @@ struct bk_regex {
 	bool is_copy; /* Both codes belong to another struct. */
 	/* The expression has machine code, and its subjects need no check for UTF-8. */
 	bool is_direct;
+	uint32_t find_options;
 	pcre2_match_data *match;
 	pcre2_match_context *context;
 	pcre2_jit_stack *stack;
@@ -40,6 +41,7 @@ bk_regex_copy(const struct bk_regex *r)
 	    .lenient = r->lenient,
 	    .is_copy = true,
 	    .is_direct = r->is_direct,
+	    .find_options = r->find_options,
 	    .match = pcre2_match_data_create_from_pattern(r->code, NULL),
 	    .context = pcre2_match_context_create(NULL),
 	    .stack = pcre2_jit_stack_create(STACK_FIRST, STACK_MAX, NULL)};
@@ -79,8 +81,10 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 	    ((mode & BK_REGEX_IGNORE_CASE) != 0 ? PCRE2_CASELESS : 0) |
 	    ((mode & BK_REGEX_UTF) != 0 ? PCRE2_UTF : 0) |
 	    ((mode & BK_REGEX_UCP) != 0 ? PCRE2_UCP : 0);
-	struct bk_regex compiled = {
-	    .code = compile(option, pattern, mode, flags)};
+	struct bk_regex compiled = {.code =
+					compile(option, pattern, mode, flags),
+	    .find_options =
+		(mode & BK_REGEX_NOT_EMPTY) != 0 ? PCRE2_NOTEMPTY : 0};
 	struct bk_regex *r;
 	uint32_t all = 0;
 
@@ -135,13 +139,13 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 	PCRE2_SPTR subject = text.len > 0 ? text.data : (PCRE2_SPTR) "";
 	const size_t *span;
 	int result = (r->is_direct ? pcre2_jit_match : pcre2_match)(r->code,
-	    subject, text.len, from, 0, r->match, r->context);
+	    subject, text.len, from, r->find_options, r->match, r->context);
 
 	if (result == PCRE2_ERROR_BADUTFOFFSET ||
 	    (result <= PCRE2_ERROR_UTF8_ERR1 &&
 		result >= PCRE2_ERROR_UTF8_ERR21))
-		result = pcre2_match(r->lenient, subject, text.len, from, 0,
-		    r->match, r->context);
+		result = pcre2_match(r->lenient, subject, text.len, from,
+		    r->find_options, r->match, r->context);
 	if (result < 0)
 		return (record_failure(r, result));
 	span = pcre2_get_ovector_pointer(r->match);

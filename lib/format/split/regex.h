@@ -13,6 +13,7 @@ enum {
 	BK_REGEX_UCP = 4, /* Use Unicode's classes for \w and \b. */
 	BK_REGEX_UNICODE = BK_REGEX_UTF | BK_REGEX_UCP,
 	BK_REGEX_SECRET = 8, /* A usage error does not quote the expression. */
+	BK_REGEX_NOT_EMPTY = 16, /* bk_regex_find() accepts no empty match. */
 };
 
 /* Compile the value of the long option `option`, or exit with a usage error.

@@ -39,6 +39,7 @@ previews() {
 @test "each mask sees each unmasked line, whatever its bytes" {
 	previews 'token=ab\n' '********\n' --mask 'token=' --mask "$token"
 	previews 'axxb\n\n' 'a**b\n\n' --mask 'x*'
+	previews 'a secret 12\n\n' 'a ****** **\n' --mask '\d*|secret' --omit '^$'
 	previews 'k=ab\r\nping\r\n' 'k=**\r\n' --mask '^k=\K\w+$' --omit 'ping$'
 	previews '\377\0 token=\376a\n' '\377\0 token=**\n' --mask "$token"
 	previews 'k\0=\0a\0b\0\n' 'k\0=\0*\0*\0\n' --mask 'k=\K\w+'
