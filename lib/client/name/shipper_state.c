@@ -3,7 +3,6 @@
 
 #include "client/core/lost.h"
 #include "client/core/placement.h"
-#include "client/name/masked_journal.h"
 #include "crypto/encrypt.h"
 
 #include <bsd/string.h>

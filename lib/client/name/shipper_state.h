@@ -86,6 +86,9 @@ bool bk_journal_cursor(struct bk_bytes entry, char cursor[BK_CURSOR_SIZE]);
 /* Set BK_JOURNAL_KEY in the metadata of a new ledger. */
 enum bk_status bk_journal_record(struct bk_ledger_meta *m,
     const struct bk_journal_position *p);
+/* Like bk_journal_record(), but write version 2, which releases without masks refuse. */
+enum bk_status bk_journal_record_masked(struct bk_ledger_meta *m,
+    const struct bk_journal_position *p);
 /* Find the position at the end of a closed ledger that has BK_JOURNAL_KEY. This
  * blocks. `part_size` is the size of all but the last part of an oversized
  * entry. If it is 0, such an entry counts as unfinished. */
