@@ -154,7 +154,7 @@ live_writer() {
 	run -65 bk-ledger import copy < <(bk-ledger dump)
 	run -65 bk-ledger import copy < <(gzip <saved)
 	[[ $output = *'must be decompressed first' ]]
-	run -78 bk-ledger import copy < <(printf 'bkexport\0\0\0\2')
+	run -78 bk-ledger import copy < <(printf 'bkexport\0\0\0\3')
 	bk-ledger import -n copy <saved
 	run -66 bk-read copy
 	bk-ledger list | cmp - before
