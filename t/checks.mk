@@ -36,9 +36,8 @@ check:
 
 # .ci/run calls this after "make check"; t/README describes the selection.
 check-rest: prepare-full
-	@$(parallel) sanitized-tests SAN=1
 	-t/interop/run --classpath latest >/dev/null
-	TEST_STRIDE=3 $(run_tests) ci
+	$(run_tests) ci
 
 check-wide: prepare-java
 	@$(parallel) sanitized-tests SAN=1

@@ -49,7 +49,7 @@ quick-tests: all $(helpers) $(cluster) $(preloads) \
 	$(foreach s,$(shell grep -L 'suite: slow' $(unit_sources) </dev/null),$(filter \
 	$(units),$(call unit,$s)))
 
-# The programs that .ci/run needs with SAN=1.
+# The programs that "make check-wide" needs with SAN=1.
 sanitized-tests: all $(helpers) $(preloads) $(units)
 
 benches: all $(benches) $(BUILD)/t/helper/wan

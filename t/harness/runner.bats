@@ -273,7 +273,7 @@ counts() {
 		ci:
 		local t/system/both.bats ci	plain
 		zk t/system/both.bats specific	sessions
-		san-zk t/system/only.bats ci	only
+		zk t/system/only.bats ci	only
 		release:
 		local t/install/whole.bats release	whole
 		zk t/system/both.bats release	costly
@@ -283,12 +283,12 @@ counts() {
 	# After a release, its files belong to the suite wide, and only new ones to ci.
 	cd tree
 	git init -q
-	git add t/system/both.bats
+	git add t/system/only.bats
 	git -c user.name=test -c user.email=test@example.org commit -q -m release
 	mkdir -p t/upgrade
 	git rev-parse HEAD >t/upgrade/newest-release
-	[ "$(t/run -l ci | grep -F .bats)" = 'san-zk t/system/only.bats ci' ]
-	t/run -l wide | grep -F .bats | diff - <(printf '%s\n' \
+	[ "$(t/run -l wide | grep -F .bats)" = 'san-zk t/system/only.bats ci' ]
+	t/run -l ci | grep -F .bats | diff - <(printf '%s\n' \
 	    'local t/system/both.bats ci' 'zk t/system/both.bats specific')
 }
 

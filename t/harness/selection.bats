@@ -61,7 +61,7 @@ is_in_code() {
 }
 
 # bats test_tags=root
-@test "a target runs each case, and each unit test runs in CI and with sanitizers" {
+@test "a target runs each case, and each unit test runs with sanitizers" {
 	local target
 	for target in check check-rest; do
 		grep -qE "^step .* make $target( |\$)" "$top/.ci/run"
@@ -82,8 +82,7 @@ is_in_code() {
 	grep -P '^\S+ \S+ release\t' release >tagged
 	tests_in t | grep -F .bats | grep -vFf <(files_of 'long|recipes|soak|memcheck') |
 	    omitted_by ci wide tagged | diff /dev/null -
-	tests_in t/unit | omitted_by ci | diff /dev/null -
-	grep -h '^san-unit' ci wide >sanitized
+	grep '^san-unit' wide >sanitized
 	tests_in t/unit | omitted_by sanitized | diff /dev/null -
 }
 
