@@ -25,24 +25,50 @@ find_preceding(const struct follow *f)
 	return (NULL);
 }
 
+/* Return false if the file cannot be read. A position does not say whether a delimiter
+ * follows its last entry, so this reads that far. */
+static bool
+recall_from_file(struct follow *f, struct generation *g)
+{
+	static uint8_t text[ENVELOPES_SIZE];
+	int64_t delim_len = g->p.before_delim ? g->p.delim_len : 0;
+	int64_t len = MIN(g->p.offset - progress_start(&g->p),
+	    ENVELOPES_SIZE - delim_len);
+	ssize_t n;
+
+	if (g->file == NULL || content_open(g->file) != 0)
+		return (false);
+	n = content_read(g->file, text, (size_t)(len + delim_len),
+	    g->p.offset - len);
+	if (n < len)
+		return (false);
+	rules_recall(&f->rules, (struct bk_bytes){text, (size_t)n});
+	return (true);
+}
+
+/* Return whether the file was seen to end where its last entry does. */
+static bool
+has_ended_inside_line(const struct progress *p)
+{
+	return (p->before_delim && p->seen.len > 0 && p->seen.end == p->offset);
+}
+
 static void
 recall_cuts(struct follow *f, struct generation *g)
 {
-	static uint8_t text[ENVELOPES_SIZE];
-	int64_t len = MIN(g->p.offset - progress_start(&g->p), ENVELOPES_SIZE);
+	bool is_current = g == f->reader->g;
+	bool needs_file = f->source.framing->container || !is_current;
 
 	f->rules = (struct rules_input){0};
-	if (f->source.framing->container && g->file != NULL &&
-	    content_open(g->file) == 0 &&
-	    content_read(g->file, text, (size_t)len, g->p.offset - len) == len)
-		rules_recall(&f->rules, (struct bk_bytes){text, (size_t)len});
-	else if (g == f->reader->g)
-		rules_recall(&f->rules,
-		    (struct bk_bytes){f->reader->stored.data,
-			f->reader->stored.len});
-	else
-		f->rules.is_cut[0] = g->p.before_delim;
-	if (g == f->reader->g || g->file == NULL)
+	if (!needs_file || !recall_from_file(f, g)) {
+		if (is_current)
+			rules_recall(&f->rules,
+			    (struct bk_bytes){f->reader->stored.data,
+				f->reader->stored.len});
+		else
+			f->rules.is_cut[0] = has_ended_inside_line(&g->p);
+	}
+	if (is_current || g->file == NULL)
 		return;
 	content_drop_decoder(g->file);
 	generation_rest(g);

@@ -62,3 +62,16 @@ rotate() {
 	bk-ship --mask '.+' app logs/x
 	[ "$(bk-read -o '%T %s\n' app | tr -s '*')" = $'1577836800000 *\n*' ]
 }
+
+@test "a rotation after a whole line hides nothing of the next file" {
+	local options log=0 start='2026-01-01T10:00:00Z stdout F'
+	for options in --plain --container; do
+		log=$((log + 1))
+		echo "$start one" >app$log
+		bk-ship "$options" --mask secret log$log app$log
+		mv app$log app$log.1
+		echo "$start two" >app$log
+		bk-ship "$options" --mask secret log$log app$log
+		bk-read log$log | cmp - <(cat app$log.1 app$log)
+	done
+}
