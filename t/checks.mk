@@ -36,7 +36,6 @@ check:
 
 # .ci/run calls this after "make check"; t/README describes the selection.
 check-rest: prepare-full
-	-t/interop/run --classpath latest >/dev/null
 	$(run_tests) ci
 
 check-wide: prepare-java

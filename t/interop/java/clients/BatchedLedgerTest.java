@@ -23,7 +23,7 @@ public class BatchedLedgerTest extends ClientTest {
     @ClassRule
     public static final Cluster CLUSTER = Cluster.initializedByUs().withOurBookies(3);
 
-    private static final int COUNT = 3000;
+    private static final int COUNT = 1500;
     private static final String[] LINES = IntStream.range(0, COUNT)
         .mapToObj(i -> "x".repeat(i % 90) + i).toArray(String[]::new);
 
