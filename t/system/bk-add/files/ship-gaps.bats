@@ -91,7 +91,7 @@ marks() {
 	local n
 	echo 1 >file
 	ship --omit noise a.x file
-	for n in 1 2 3; do
+	for _ in 1 2 3; do
 		echo noise >>file
 		ship --omit noise a.x file
 	done
