@@ -88,7 +88,6 @@ marks() {
 }
 
 @test "runs that omit all new lines add no ledger, and a long gap starts one" {
-	local n
 	echo 1 >file
 	ship --omit noise a.x file
 	for _ in 1 2 3; do
