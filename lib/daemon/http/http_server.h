@@ -51,5 +51,11 @@ void bk_http_server_stop(struct bk_http_server *s);
 /* Send a reply whose body is the request's output buffer. */
 void bk_http_reply(struct bk_http_server *s, struct evhttp_request *req,
     int code);
+/* Begin a reply with the status 200, whose body the caller sends with evhttp_send_reply_chunk().
+ * If the connection ends first, even while the reply is idle, closed() is called. The caller must
+ * call bk_http_stream_end() in either case, which closes the connection after the reply. */
+void bk_http_stream_begin(struct bk_http_server *s, struct evhttp_request *req,
+    void (*closed)(void *arg), void *arg);
+void bk_http_stream_end(struct bk_http_server *s, struct evhttp_request *req);
 
 #endif

@@ -24,6 +24,8 @@ struct connection {
 	/* This closes the connection, or ends its lingering. */
 	struct bk_timer *end;
 	size_t buffered; /* This connection's part of s->buffered. */
+	/* These two are set while a reply is streamed. */
+	void (*closed)(void *arg), *closed_arg;
 	/* These two exist while lingering. */
 	int fd;
 	struct bk_fd *watch;
