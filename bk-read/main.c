@@ -3,6 +3,8 @@
  * log or ledger on its command line.
  */
 #include "bk-read/explain.h"
+#include "bk-read/print/period.h"
+#include "bk-read/select/before.h"
 #include "bk-read/select/walk.h"
 #include "bk-read/sources.h"
 
@@ -150,6 +152,7 @@ read_sources(struct sources *all)
 	if (all->printer.checkpoint != NULL)
 		run_record_status(&all->run,
 		    checkpoint_flush(all->printer.checkpoint));
+	before_report_unused(&all->run);
 	if (all->run.status == EX_OK && all->run.gap)
 		all->run.status = EXIT_GAP;
 	if (all->run.status == EX_NOINPUT || all->started < all->run.n)
@@ -159,7 +162,7 @@ read_sources(struct sources *all)
 	if (o->unless != NULL || o->printer.format != NULL)
 		explain_selection(all);
 	if (all->run.status == EX_OK && all->run.nread == 0 && !o->verify &&
-	    !o->follow)
+	    !o->follow && o->nends == 0)
 		explain_empty_output(all);
 	bk_timer_stop(all->printer.round);
 	checkpoint_free(all->printer.checkpoint);
@@ -248,7 +251,8 @@ prepare(struct sources *all)
 	/* A search can be silent for long, so its progress appears between the matches. */
 	all->printer.shares_terminal = (o->matcher != NULL || o->tally) &&
 	    fstat(STDOUT_FILENO, &out) == 0 && S_ISCHR(out.st_mode);
-	if ((code = sources_list(all)) != EX_OK)
+	if ((code = sources_list(all)) != EX_OK ||
+	    (code = before_look_up(&all->run)) != EX_OK)
 		return (code);
 	if (o->merge && all->run.concurrent > 1 &&
 	    (all->merge = merge_new(&all->printer)) == NULL)
@@ -307,6 +311,8 @@ main(int argc, char **argv)
 
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
+	if (o.prints_period)
+		return (period_print(&o));
 	if (o.tally) {
 		tally_init(&tally, &all.run);
 		all.printer.tally = &tally;

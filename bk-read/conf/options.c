@@ -29,9 +29,9 @@ static struct {
 	const char *range, *number, *cursor, *bookie, *wait, *password_file,
 	    *keyring_file, *since, *until, *from;
 	bool raw, follow, follow_name, verify, recover, unconfirmed, merge;
-	bool ignore_case, any, journal;
+	bool ignore_case, any, journal, fields, print_period;
 	struct bk_opt_list match, exclude, find, find_from, grep, omit, where,
-	    unless;
+	    unless, before;
 	bool tally;
 	struct bk_opt_list stats;
 	int64_t count, context, length, every;
@@ -50,12 +50,17 @@ static struct bk_opt table[] = {
 	.help = "print entries FROM to TO, counted from 0"},
     {0, "from", BK_OPT_TEXT, BK_OPT_BRIEF, &given.from, .arg = "LEDGER:ENTRY",
 	.help = "start at this position, as printed by -o %l:%e"},
+    {0, "before", BK_OPT_LIST, BK_OPT_BRIEF, &given.before,
+	.arg = "LEDGER:ENTRY",
+	.help = "end that ledger's log before this position"},
     {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
 	.help = "start at WHEN: 10m, today, 03:00, 2026-12-24"},
     {0, "until", BK_OPT_TEXT, .value = &given.until, .arg = "WHEN",
 	.help = "stop before WHEN, even with -f or -F"},
     {0, "for", BK_OPT_TIME, BK_OPT_BRIEF, &given.length, .arg = "TIME",
 	.help = "stop TIME after --since"},
+    {0, "print-period", BK_OPT_FLAG, BK_OPT_BRIEF, &given.print_period,
+	.help = "print the period as absolute times, and exit"},
     {0, "find", BK_OPT_LIST, .value = &given.find, .arg = "TEXT",
 	.help = "print the entries that have TEXT as whole words"},
     {0, "find-from", BK_OPT_LIST, BK_OPT_BRIEF, &given.find_from, .arg = "FILE",
@@ -91,6 +96,8 @@ static struct bk_opt table[] = {
 	.help = "print FORMAT for each entry: %l:%e %T{iso} %s\\n"},
     {'J', "json", BK_OPT_FLAG, .value = &given.print.json,
 	.help = "print one JSON object per entry"},
+    {0, "fields", BK_OPT_FLAG, BK_OPT_BRIEF, &given.fields,
+	.help = "with -J, add the fields of each entry"},
     {0, "journal", BK_OPT_FLAG, BK_OPT_BRIEF, &given.journal,
 	.help = "print a stored systemd journal as journalctl does"},
     {'0', "null", BK_OPT_FLAG, BK_OPT_BRIEF, &given.print.framing.null,
@@ -176,19 +183,61 @@ parse_range(struct options *o)
 		    given.range);
 }
 
-static void
-parse_position(struct options *o)
+static struct bk_entry_position
+parse_position(const char *option, const char *text)
 {
+	struct bk_entry_position at;
 	char ledger[PAIR_SIZE];
 	const char *entry;
 
+	if ((entry = split_pair(text, ledger)) == NULL ||
+	    bk_parse_int(ledger, 0, INT64_MAX, &at.ledger_id) != 0 ||
+	    bk_parse_int(entry, 0, INT64_MAX, &at.entry_id) != 0)
+		bk_opt_invalid(option, text,
+		    "is not LEDGER:ENTRY, such as 7:0");
+	return (at);
+}
+
+static int
+compare_ends(const void *left, const void *right)
+{
+	struct bk_entry_position a = ((const struct log_end *)left)->at;
+	struct bk_entry_position b = ((const struct log_end *)right)->at;
+
+	if (a.ledger_id != b.ledger_id)
+		return (a.ledger_id < b.ledger_id ? -1 : 1);
+	return ((a.entry_id > b.entry_id) - (a.entry_id < b.entry_id));
+}
+
+static void
+parse_before(struct options *o)
+{
+	size_t n = given.before.n;
+
+	if (n == 0)
+		return;
+	if (o->follow || given.cursor != NULL || o->recover)
+		bk_usage(
+		    "--before cannot be used with -f, -F, --cursor or --recover");
+	if ((o->ends = calloc(n, sizeof(*o->ends))) == NULL)
+		exit(bk_runtime_fail(BK_ENOMEM, "--before"));
+	for (size_t i = 0; i < n; i++)
+		o->ends[i].at =
+		    parse_position("before", given.before.values[i]);
+	qsort(o->ends, n, sizeof(*o->ends), compare_ends);
+	o->nends = 1;
+	for (size_t i = 1; i < n; i++)
+		if (o->ends[i].at.ledger_id !=
+		    o->ends[o->nends - 1].at.ledger_id)
+			o->ends[o->nends++] = o->ends[i];
+}
+
+static void
+parse_from(struct options *o)
+{
 	if (given.from == NULL)
 		return;
-	if ((entry = split_pair(given.from, ledger)) == NULL ||
-	    bk_parse_int(ledger, 0, INT64_MAX, &o->position.ledger_id) != 0 ||
-	    bk_parse_int(entry, 0, INT64_MAX, &o->position.entry_id) != 0)
-		bk_opt_invalid("from", given.from,
-		    "is not LEDGER:ENTRY, such as 7:0");
+	o->position = parse_position("from", given.from);
 	if (given.range != NULL || given.number != NULL)
 		bk_usage("use only one of --from, -n and --range");
 	if (o->several)
@@ -310,11 +359,15 @@ static void
 parse_output(struct options *o)
 {
 	const struct bk_printer_opts *p = &given.print;
-	bool has_other_format = p->json || p->format != NULL || has_framing();
+	bool has_other_format = p->format != NULL || has_framing();
 
 	o->journal = given.journal;
 	parse_stats(o);
 	o->tally = given.tally || o->stats != NULL;
+	o->lists_fields = given.fields;
+	if (given.fields && (!p->json || o->tally))
+		bk_usage(
+		    "--fields needs -J, and cannot be used with --tally or --stats");
 	if (o->tally) {
 		if (has_framing())
 			bk_usage(
@@ -325,7 +378,7 @@ parse_output(struct options *o)
 		given.print.json = false;
 	} else if (o->journal && has_other_format)
 		bk_usage(
-		    "--journal sets the output format, so it cannot be used with -0, -d, -r, --raw, -J or -o");
+		    "--journal sets the output format, so it cannot be used with -0, -d, -r, --raw or -o");
 	if (given.raw)
 		given.print.framing.raw = "";
 	bk_printer_configure(p, TOKENS, &o->printer);
@@ -579,6 +632,12 @@ options_parse(struct options *o, int argc, char **argv)
 	int first = bk_opt_parse(&program, argc, argv);
 
 	memset(o, 0, sizeof(*o));
+	if (given.print_period) {
+		o->prints_period = true;
+		o->printer.json = given.print.json;
+		parse_window(o);
+		return;
+	}
 	if (first == argc && given.match.n == 0)
 		bk_usage("missing ledger id or log name");
 	o->sources = argv + first;
@@ -604,7 +663,8 @@ options_parse(struct options *o, int argc, char **argv)
 		o->cursor = resolve_cursor(given.cursor);
 	o->count = given.count;
 	parse_several(o);
-	parse_position(o);
+	parse_from(o);
+	parse_before(o);
 	parse_context(o);
 	parse_tally(o);
 	if (o->verify)
@@ -612,7 +672,7 @@ options_parse(struct options *o, int argc, char **argv)
 					"find-from", "any", "grep", "omit",
 					"where", "unless", "bookie", "format",
 					"json", "null", "delimiter", "framed",
-					"raw", "journal", NULL},
+					"raw", "journal", "fields", NULL},
 		    "with --verify");
 	if (o->follow && o->verify)
 		bk_usage("--verify cannot be used with -f or -F");

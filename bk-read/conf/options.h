@@ -7,8 +7,20 @@
 #include "client/walk/log_walk.h"
 #include "format/print/printer.h"
 
+/* A position of --before. select/before.c sets the members after the first. */
+struct log_end {
+	struct bk_entry_position at;
+	int64_t
+	    chain_id; /* The log to which the ledger's metadata assigns it, or -1. */
+	bool is_deleted; /* The ledger does not exist. */
+	bool is_used;    /* A source has had the ledger, or may have had it. */
+};
+
 struct options {
 	struct bk_printer printer; /* How to format each entry. */
+	bool lists_fields;         /* --fields was given. */
+	/* --print-period was given. Only the period and printer.json are then set. */
+	bool prints_period;
 	bool journal; /* Print journal entries as journalctl does. */
 	/* --tally or --stats was given, and -J with it. `printer` then only has the format
 	 * of -o. */
@@ -23,6 +35,9 @@ struct options {
 	int64_t from, to;   /* Bounds of --range; 0 and INT64_MAX by default. */
 	bool has_position;  /* --from was given. */
 	struct bk_entry_position position;
+	/* The earliest position of --before for each ledger, sorted by ledger. */
+	struct log_end *ends;
+	size_t nends;
 	/* -n N: print only the last N entries. -1 if not given. */
 	int64_t last;
 	bool by_time; /* --since or --until was given. */

@@ -81,6 +81,9 @@ struct fields {
 	bool lacks_memory;
 	const char *failure; /* Why an expression could not search the entry. */
 	fields_key_fn *watcher;
+	/* Unless it is NULL, it gets each object's text and the key of its pair, or none. */
+	void (*object_watcher)(void *arg, struct bk_bytes object,
+	    struct bk_bytes pair);
 	void *watcher_arg;
 };
 

@@ -183,6 +183,12 @@ json_object_offer(struct fields *f, const struct object *o, enum rank rank,
 		if (value.data != NULL)
 			offer(k, rank, SPELLING_JSON, value);
 	}
+	if (f->object_watcher != NULL) {
+		f->object_watcher(f->watcher_arg, o->text,
+		    (struct bk_bytes){0});
+		if (pair.len > 0)
+			f->object_watcher(f->watcher_arg, o->text, pair);
+	}
 	if (o->scan.flaw != NULL)
 		note_unread_members(f, o->scan.flaw, o->scan.end);
 }

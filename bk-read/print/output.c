@@ -2,6 +2,7 @@
 #include "bk-read/print/output.h"
 
 #include "base/os/clock.h"
+#include "bk-read/fields/field_list.h"
 #include "bk-read/fields/skipped_values.h"
 #include "bk-read/journal/short.h"
 #include "bk-read/print/escaper.h"
@@ -49,7 +50,8 @@ struct output {
 	struct short_format short_format;
 	struct fields *fields; /* Finds the options' output_keys, or is NULL. */
 	size_t nkeys;
-	bool has_stats; /* The last key is that of --stats. */
+	struct field_list *field_list; /* It is NULL without --fields. */
+	bool has_stats;                /* The last key is that of --stats. */
 	/* The tallied entries that have a key of -o beyond a flaw, and the first such key. */
 	int64_t nunread;
 	size_t unread_key;
@@ -143,7 +145,11 @@ put_members(void *arg, struct bk_buf *b)
 	    bk_json_number(b, "entry", out->entry->entry_id) == -1 ||
 	    bk_json_number(b, "size", (int64_t)out->entry->payload.len) == -1)
 		return (-1);
-	return (bk_json_time(b, out->entry->time_ms));
+	if (bk_json_time(b, out->entry->time_ms) == -1)
+		return (-1);
+	return (out->field_list != NULL ?
+		field_list_put(out->field_list, out->entry->payload, b) :
+		0);
 }
 
 struct output *
@@ -154,9 +160,13 @@ output_open(struct bk_loop *loop, const struct options *o,
 
 	if (out == NULL)
 		return (NULL);
-	if (o->output_keys.n > 0 &&
-	    (out->fields = fields_new(&o->field_options, o->output_keys.values,
-		 o->output_keys.n)) == NULL) {
+	/* --fields needs -J, which has no keys. */
+	if ((o->output_keys.n > 0 &&
+		(out->fields = fields_new(&o->field_options,
+		     o->output_keys.values, o->output_keys.n)) == NULL) ||
+	    (o->lists_fields &&
+		(out->field_list = field_list_new(&o->field_options)) ==
+		    NULL)) {
 		free(out);
 		return (NULL);
 	}
@@ -188,6 +198,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	    bk_async_stdout_new(loop, STDOUT_FILENO, HIGH_WATER, &events, out);
 	if (out->async_stdout == NULL) {
 		fields_free(out->fields);
+		field_list_free(out->field_list);
 		free(out);
 		return (NULL);
 	}
@@ -455,6 +466,7 @@ output_close(struct output *out)
 	escaper_fini(&out->escaper);
 	short_fini(&out->short_format);
 	fields_free(out->fields);
+	field_list_free(out->field_list);
 	bk_printer_fini(&out->printer);
 	free(out);
 	return (error);

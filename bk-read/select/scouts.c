@@ -38,7 +38,8 @@ static bool
 may_scout(const struct selection *s)
 {
 	const struct options *o = s->o;
-	bool reads_to_the_end = o->to == INT64_MAX && o->context == 0;
+	bool reads_to_the_end =
+	    o->to == INT64_MAX && o->context == 0 && o->nends == 0;
 	bool start_is_known = o->from == 0 && o->last < 0 &&
 	    o->cursor == NULL && !o->has_position && !o->recover;
 	bool has_idle_threads =

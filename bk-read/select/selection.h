@@ -17,7 +17,11 @@ struct selection {
 	bool is_new;
 	bool reported_expired; /* Expired ledgers have been reported. */
 	bool deleted;          /* The matched log was deleted. */
-	bool bad_position;     /* The position of --from is not in the log. */
+	/* The position of --from or --before that is not in the log, or NULL. */
+	const struct bk_entry_position *bad_position;
+	const struct log_end
+	    *end;              /* The log's position of --before, or NULL. */
+	bool end_is_truncated; /* See before_cut_list(). */
 	/* Whether the last ledger has unconfirmed entries, and whether its writer is dead. */
 	enum bk_ledger_end last_end;
 	/* True if reading was stopped before this log or ledger had a position

@@ -6,6 +6,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "bk-read/select/before.h"
 #include "client/name/previous_end.h"
 #include "env/ahead.h"
 
@@ -15,6 +16,8 @@
 enum bk_status
 list_ledgers(struct selection *s, struct bk_log_ranges *p)
 {
+	enum bk_status status;
+
 	*p = (struct bk_log_ranges){.walk = s->walk,
 	    .since = s->window.since,
 	    .until = s->o->until,
@@ -22,7 +25,9 @@ list_ledgers(struct selection *s, struct bk_log_ranges *p)
 	    .width = BK_AHEAD_WIDTH / s->run->concurrent,
 	    .search_bytes = run_read_ahead(s->run),
 	    .last_size = -1};
-	return (bk_ranges_list(p));
+	if ((status = bk_ranges_list(p)) == BK_OK)
+		before_cut_list(s, p);
+	return (status);
 }
 
 static enum bk_status
@@ -120,8 +125,9 @@ find_position(struct selection *s, struct bk_named_log_ledger *ledger)
 {
 	enum bk_status status = bk_walk_locate(s->walk, s->o->position, ledger);
 
-	s->bad_position = status == BK_ENOENTRY ||
-	    (status == BK_ENOLEDGER && s->walk->chain != NULL);
+	if (status == BK_ENOENTRY ||
+	    (status == BK_ENOLEDGER && s->walk->chain != NULL))
+		s->bad_position = &s->o->position;
 	return (status);
 }
 
@@ -136,9 +142,17 @@ start_at_position(struct selection *s, const struct bk_log_ranges *p,
 		return (status);
 	b->at.ledger = bk_ranges_index(p, ledger.position);
 	b->at.entry = s->o->position.entry_id;
-	/* The ledger may have been appended after the list was made. */
-	s->bad_position = b->at.ledger == p->n;
-	return (s->bad_position ? BK_ENOENTRY : BK_OK);
+	if (b->at.ledger < p->n)
+		return (BK_OK);
+	if (s->end != NULL) {
+		b->at = p->n > 0 ?
+		    (struct bk_range_start){p->n - 1, p->last_size} :
+		    (struct bk_range_start){};
+		return (BK_OK);
+	}
+	/* The ledger was appended after the list was made. */
+	s->bad_position = &s->o->position;
+	return (BK_ENOENTRY);
 }
 
 /* Sets *b to the first entry that --from, -n N, --since or --until selects. With
@@ -357,7 +371,10 @@ find_start(struct selection *s, struct bk_log_ranges *p,
 	int64_t n;
 
 	*b = (struct start){0};
-	if (!s->o->follow)
+	if ((status = before_check(s)) != BK_OK ||
+	    (s->end != NULL && (status = before_find_end(s, p)) != BK_OK))
+		return (status);
+	if (!s->o->follow && s->end == NULL)
 		bk_ranges_find_end(p, s->o->verify ? NULL : &s->last_end);
 	if (resumes && s->resumed_at.kind == CURSOR_NONE)
 		s->resumed_at = *at;

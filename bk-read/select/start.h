@@ -4,7 +4,7 @@
 
 #include "bk-read/select/selection.h"
 
-/* Sets up *p for the options, and calls bk_ranges_list(). */
+/* Sets up *p for the options, and lists the ledgers up to the position of --before. */
 enum bk_status list_ledgers(struct selection *s, struct bk_log_ranges *p);
 /* Finds the ledger that has the position of --from. */
 enum bk_status find_position(struct selection *s,

@@ -8,6 +8,7 @@
 
 #include "base/log/log.h"
 #include "bk-read/select/ahead.h"
+#include "bk-read/select/before.h"
 #include "bk-read/select/lookup.h"
 #include "bk-read/select/parts.h"
 #include "bk-read/select/recover.h"
@@ -317,7 +318,8 @@ read_source_ledger(void *arg, struct bk_named_log_ledger ledger)
 	struct pass *pass = arg;
 	struct selection *s = pass->s;
 	struct bk_walk *w = s->walk;
-	int64_t limit = s->o->to - pass->counted;
+	int64_t limit =
+	    MIN(s->o->to - pass->counted, before_limit(s->o, ledger.ledger_id));
 	enum bk_status status;
 
 	/* `following` makes the reading wait during an outage. With -f, do not wait if the
@@ -405,10 +407,10 @@ static int
 report_error(struct selection *s, enum bk_status status)
 {
 	reading_drain(&s->reading);
-	if (s->bad_position) {
+	if (s->bad_position != NULL) {
 		bk_log(BK_LOG_ERROR, "%s: position %" PRId64 ":%" PRId64 " %s",
-		    s->source.name, s->o->position.ledger_id,
-		    s->o->position.entry_id,
+		    s->source.name, s->bad_position->ledger_id,
+		    s->bad_position->entry_id,
 		    status == BK_ENOLEDGER ?
 			"was deleted by truncation; to read the remaining "
 			"entries, omit --from" :

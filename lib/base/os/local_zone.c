@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* The syntax of TZ in POSIX, and the names that mean UTC even without a tz database. */
 #define NAME "([a-z]{3,}|<[-+a-z0-9]{3,}>)"
@@ -67,4 +68,41 @@ bk_tz_is_valid(void)
 		tz++;
 	return (tz == NULL || *tz == '\0' || may_be_zone_file(tz) ||
 	    needs_no_file(tz));
+}
+
+/* Return the zone's name within the path of its file, or else NULL. */
+static const char *
+name_in_path(const char *path)
+{
+	const char *folder = strstr(path, "/zoneinfo/");
+
+	return (folder != NULL ? folder + strlen("/zoneinfo/") : NULL);
+}
+
+const char *
+bk_tz_name(char *path)
+{
+	const char *tz = getenv("TZ"), *name;
+	ssize_t len;
+
+	if (tz == NULL)
+		tz = "/etc/localtime";
+	tz += *tz == ':';
+	if (!may_be_zone_file(tz)) {
+		bool is_utc = *tz == '\0' || strcmp(tz, "UTC") == 0 ||
+		    strcmp(tz, "/etc/localtime") == 0;
+
+		return (is_utc ? "UTC" : "");
+	}
+	name = *tz == '/' ? name_in_path(tz) : tz;
+	if (name == NULL && (len = readlink(tz, path, PATH_MAX - 1)) > 0) {
+		path[len] = '\0';
+		name = name_in_path(path);
+	}
+	/* The zones in right/ count leap seconds, unlike the zones of the same name. */
+	if (name == NULL || strncmp(name, "right/", strlen("right/")) == 0)
+		return ("");
+	return (strncmp(name, "posix/", strlen("posix/")) == 0 ?
+		name + strlen("posix/") :
+		name);
 }

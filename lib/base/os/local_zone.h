@@ -9,4 +9,8 @@ void bk_tz_file_path(const char *name, char *path);
  * may read a file. */
 bool bk_tz_is_valid(void);
 
+/* Return the local zone's name in the tz database, or "" if it is unknown. The result may
+ * point into `path`, which has PATH_MAX bytes. */
+const char *bk_tz_name(char *path);
+
 #endif

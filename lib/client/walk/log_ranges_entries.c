@@ -161,9 +161,12 @@ bisect_entries(struct scan s, struct bk_entry_span *span)
 	    (bk_parked_get(m, NULL) && s.p->last_size >= 0);
 	/* The record of the outliers says nothing about entries that may still follow. */
 	bool may_cut_later_entries = s.p->until != INT64_MAX && !has_known_end;
+	/* The span may end before the ledger does. */
+	int64_t entries =
+	    m->state == BK_LEDGER_CLOSED ? m->last_entry + 1 : span->end;
 	struct bk_outliers o;
 
-	if (!may_cut_later_entries && bk_outliers_get(m, span->end, &o) &&
+	if (!may_cut_later_entries && bk_outliers_get(m, entries, &o) &&
 	    o.lag_ms < lag_ms && bk_ranges_may_skip_outliers(s.p, o.max_ms)) {
 		s.outlier_ms = o.max_ms;
 		lag_ms = o.lag_ms;

@@ -160,6 +160,19 @@ bk_regex_has_group(const struct bk_regex *r, const char *name)
 	    PCRE2_ERROR_NOSUBSTRING);
 }
 
+const char *
+bk_regex_group_name(const struct bk_regex *r, size_t i)
+{
+	uint32_t count = 0, size = 0;
+	PCRE2_SPTR table = NULL;
+
+	(void)pcre2_pattern_info(r->code, PCRE2_INFO_NAMECOUNT, &count);
+	(void)pcre2_pattern_info(r->code, PCRE2_INFO_NAMEENTRYSIZE, &size);
+	(void)pcre2_pattern_info(r->code, PCRE2_INFO_NAMETABLE, &table);
+	return (i < count ? (const char *)table + i * size + sizeof(uint16_t) :
+			    NULL);
+}
+
 bool
 bk_regex_group(const struct bk_regex *r, struct bk_bytes text, const char *name,
     struct bk_bytes *value)

@@ -29,6 +29,8 @@ void bk_regex_free(struct bk_regex *r);
 int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match);
 bool bk_regex_has_group(const struct bk_regex *r, const char *name);
+/* Return the name of each named group in turn, for `i` from 0, and then NULL. */
+const char *bk_regex_group_name(const struct bk_regex *r, size_t i);
 /* After bk_regex_find() has matched `text`, return whether the named group took part, and
  * set *value to its text. Of several groups with that name, the last one counts. */
 bool bk_regex_group(const struct bk_regex *r, struct bk_bytes text,

@@ -1,4 +1,5 @@
-"""where.py SEED: compares bk-read's --where, --unless and %{KEY} with entry_fields.py.
+"""where.py SEED: compares bk-read's --where, --unless, --fields and %{KEY}
+with entry_fields.py.
 
 Each log is searched without and with an index. The logs are short, and each has its own
 index, so the index rules out most of them.
@@ -11,7 +12,7 @@ import subprocess
 import sys
 from decimal import Decimal
 
-from entry_fields import COLOUR, Entry
+from entry_fields import COLOUR, Entry, without_colours
 from lenient_json import Array, encode
 from random_entries import (DURATIONS, KEYS, NUMBERS, container_entry, journal_entry,
                             pick,
@@ -149,6 +150,31 @@ def check_format(logs: list[str], entries: dict[str, Entry]) -> None:
                 sys.exit(f"FAILED: %{{{key}}} is {got!r}, not {want!r}: {entry.text!r}")
 
 
+def check_fields(logs: list[str], entries: dict[str, Entry]) -> None:
+    """Check that --fields lists every key, with the value that --where selects."""
+    rows, _ = run("bk-read", *logs, "-J", "--fields", end="\n")
+    listed = {name: json.loads(row)["fields"]
+              for name, row in zip(entries, rows, strict=True)}
+    for name, fields in listed.items():
+        entry = entries[name]
+        for key in {*KEYS, *fields}:
+            got, want = fields.get(key), entry.field(key)
+            # The model removes the colours that only the second reading of MESSAGE does.
+            if key == "MESSAGE" and got is not None:
+                got = without_colours(got)
+            is_parent = (want or "").startswith("{") and any(
+                other.startswith(f"{key}.") for other in fields)
+            if got != want and not (got is None and is_parent):
+                sys.exit(f"FAILED: --fields has {key}={got!r}, not {want!r}: "
+                         f"{entry.text!r}")
+    for name in rng.sample([name for name in listed if listed[name]], SEARCHES // 8):
+        options = [f"--where={key}={json.dumps(value, ensure_ascii=False)}"
+                   for key, value in listed[name].items()
+                   if not is_hidden(entries[name], key, value, False)]
+        if name not in read(logs, "%n:%e", *options)[0]:
+            sys.exit(f"FAILED: {options} misses {entries[name].text!r}")
+
+
 def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
     """Return the numbers of matches and of unread entries."""
     model = pick(list(entries.values()))
@@ -199,6 +225,8 @@ def main() -> None:
     journal = store("journal.0", [journal_entry() for _ in range(200)])
     check_format(PLAIN, entries)
     check_format(JOURNAL, journal)
+    check_fields(PLAIN, entries)
+    check_fields(JOURNAL, journal)
     counts = [check_search(PLAIN, entries) for _ in range(SEARCHES // 2)]
     run("bk-ledger", "index", "-q", "--match", "*")
     counts += [check_search(PLAIN, entries) for _ in range(SEARCHES)]

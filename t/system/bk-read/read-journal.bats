@@ -154,7 +154,7 @@ short_journal() {
 
 @test "--journal excludes other output options" {
 	bk-add -m a log
-	for option in -J -o%s -0 -d: -r --raw; do
+	for option in -o%s -0 -d: -r --raw; do
 		run -64 bk-read --journal "$option" log
 		[[ $output == *'--journal sets the output format'* ]]
 	done
