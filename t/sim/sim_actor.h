@@ -33,6 +33,8 @@ struct sim_writer {
 	int64_t entries; /* Number of entries to write. */
 	int64_t pace;    /* ns between bursts; 0 for no delay. */
 	int burst;
+	int64_t
+	    last_gap; /* What the test has added to the length of the last entry. */
 	/* Whether entries that the writer refused are added as soon as it has room. Otherwise
 	 * they delay the input. */
 	bool catches_up;

@@ -153,7 +153,8 @@ static void
 check_end(const struct sim_oracle *o, const struct bk_ledger_meta *m,
     const struct sim_writer *w)
 {
-	int64_t length = sim_payload_sum(w->key, m->last_entry, w->size_max);
+	int64_t length =
+	    sim_payload_sum(w->key, m->last_entry, w->size_max) + w->last_gap;
 
 	if (w->acked > m->last_entry)
 		sim_fail(o->c,

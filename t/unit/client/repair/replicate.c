@@ -3,6 +3,7 @@
 #include "bk-ledger/repair/copy/ledger_repair.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
+#include "client/name/shipper_state.h"
 #include "t/lib/tap.h"
 #include "t/sim/sim_oracle.h"
 
@@ -991,6 +992,33 @@ test_copy_with_line_times(void)
 	teardown(&w, "line times");
 }
 
+/* Each bookie has one entry, so only the lengths can link the first to the last. */
+static void
+test_copy_before_gap(bool allows_gaps)
+{
+	struct bk_ledger_meta m;
+	struct world w;
+
+	tap_case("an unlisted copy before a gap is %s",
+	    allows_gaps ? "used if lines were omitted" : "otherwise foreign");
+	setup(&w, 5, 2, 1, 1, 1, false);
+	w.a.close = true;
+	w.a.last_gap = 1000;
+	bk_writer_set_gap(w.a.w, w.a.last_gap);
+	sim_writer_more(&w.a, 2);
+	sim_cluster_advance(w.c, BK_SECOND);
+	(void)move_unlisted(&w);
+	falsify_metadata(&w, 0, 0);
+	read_metadata(&w, &m);
+	if (allows_gaps &&
+	    bk_ledger_meta_set_custom(&m, BK_GAPS_KEY, "0", 1) != 0)
+		abort();
+	replace_metadata(&w, &m);
+	is_int(run(&w, &w.one), allows_gaps ? BK_OK : BK_ENOENTRY,
+	    "the repair %s", allows_gaps ? "succeeds" : "fails");
+	teardown(&w, "gap");
+}
+
 static void
 test_unlisted_unreachable(void)
 {
@@ -1196,6 +1224,8 @@ main(void)
 	test_foreign_copy(0, 60000, "its times differ");
 	test_foreign_copy(0, 0, "nothing identifies it");
 	test_copy_with_line_times();
+	test_copy_before_gap(true);
+	test_copy_before_gap(false);
 	test_unlisted_unreachable();
 	test_deleted_ledger();
 	test_times(1);
