@@ -28,6 +28,11 @@ start_journald() {
 # /var/log at once, unless the argument is "volatile". The id is $BOOT_ID, or random.
 reboot_journald() {
 	stop journald
+	boot_journald "$@"
+}
+
+# boot_journald: the part of reboot_journald that follows the shutdown.
+boot_journald() {
 	rm -rf journal/run
 	echo "${BOOT_ID:-$(</proc/sys/kernel/random/uuid)}" >journal/boot_id
 	mkdir -p journal/run/systemd/journal

@@ -18,3 +18,8 @@ play() {
 @test "bk-listen stores each remaining line once, with an admitted key" {
 	play listen 1 4
 }
+
+# bats test_tags=root,extra,release
+@test "bk-journal warns only of a real loss if /run is on a disk, which journald does not empty" {
+	dir=/var/tmp play journal 502769359 3
+}
