@@ -16,6 +16,9 @@
  * The key "bk.journal.searched" holds the position up to which the filters have found
  * nothing more to store. It applies only to the same filters, and only while its ledger
  * is empty.
+ *
+ * The key "bk.journal.omitted" holds the bytes that --omit has dropped between the last stored
+ * entry and the position. It also applies only while its ledger is empty.
  */
 #ifndef ADD_JOURNAL_CURSOR_H
 #define ADD_JOURNAL_CURSOR_H
@@ -37,6 +40,8 @@ struct journal_progress {
 	 * position at that entry. */
 	bool has_moved;
 	struct bk_journal_position shipped;
+	/* The bytes of the omitted entries that no ledger's length includes yet. */
+	int64_t omitted;
 	bool was_found; /* True if the search found a position in the log. */
 };
 
@@ -45,6 +50,9 @@ enum bk_status cursor_search(struct bk_runtime *s, const struct options *o,
     struct journal_progress *found, struct last_ledger *seen);
 /* Record the position in the metadata of a new ledger. */
 enum bk_status cursor_record(struct bk_ledger_meta *m, const struct options *o,
+    const struct journal_progress *p);
+/* Record p->omitted too. The position must have passed the omitted entries. */
+enum bk_status cursor_record_omitted(struct bk_ledger_meta *m,
     const struct journal_progress *p);
 /* Return whether the result of a search is valid for a log whose last ledger is
  * `last`, which may be NULL. */

@@ -14,17 +14,56 @@ is_begun(const struct journal *j, const struct stamp *entry,
 	    stamp_same_entry(split, entry));
 }
 
+enum bk_status
+entry_rules_recall(struct journal *j)
+{
+	enum bk_status status;
+
+	if (!rules_have_any() || j->cuts_state != CUTS_UNKNOWN)
+		return (BK_OK);
+	status = cut_streams_recall(&j->cuts, &j->child, j->progress.at.stored,
+	    journal_mixes_boots(j));
+	if (status == BK_OK)
+		j->cuts_state = CUTS_RECALLED;
+	return (status);
+}
+
+void
+entry_rules_skip(struct journal *j, const struct stamp *entry,
+    struct bk_bytes line)
+{
+	if (j->cuts_state == CUTS_RECALLED &&
+	    !stamp_is_older(entry, &j->skipper.position))
+		(void)cut_streams_pass(&j->cuts, line);
+}
+
+void
+entry_rules_count(struct journal *j, const struct stamp *entry, size_t size)
+{
+	/* A round may read omitted entries again. */
+	if (stamp_same_boot(entry, &j->counted) &&
+	    !stamp_precedes(&j->counted, entry))
+		return;
+	j->counted = *entry;
+	j->progress.omitted += (int64_t)size;
+}
+
 bool
 entry_rules_omit(struct journal *j, const struct stamp *entry,
     struct bk_bytes line)
 {
 	struct stamp split;
+	struct cuts cuts;
 
 	if (!rules_have_omit() || is_begun(j, entry, &split))
 		return (false);
+	/* The rest of a line may come much later, so its parts cannot be judged together. */
+	cuts = cut_streams_find(&j->cuts, line);
+	if (cuts.before || cuts.after)
+		return (false);
 	/* A round reads the last entry again, and the metrics must count it once. */
 	return (
-	    stamp_same_entry(entry, &j->omitted) || rules_omit_journal(line));
+	    stamp_same_entry(entry, &j->omitted) || journal_rules_omit(line));
 }
 
 /* Replace the hash in the cursor by one digit, because its length also depends on the fields. */
@@ -55,14 +94,20 @@ entry_rules_mask(struct journal *j, const struct stamp *entry,
 {
 	bool is_masked = false;
 	struct bk_bytes line;
+	struct cuts cuts = {};
 	struct stamp split;
 
 	(void)journalctl_peek(source, &line);
+	if (rules_have_any()) {
+		cuts = cut_streams_pass(&j->cuts, line);
+		j->cuts_state = CUTS_CURRENT;
+	}
 	if (rules_have_mask()) {
 		j->unmasked.end = 0;
 		if (bk_buf_put(&j->unmasked, line.data, line.len) == -1)
 			return (false);
-		rules_mask_journal(bk_buf_head(&source->output), line.len);
+		journal_rules_mask(bk_buf_head(&source->output), line.len,
+		    cuts);
 		is_masked = !bk_bytes_equal(line, bk_buf_content(&j->unmasked));
 	}
 	/* The remaining parts must fit the stored ones, even if the rules have changed. */

@@ -11,6 +11,7 @@
 #include "base/os/clock.h"
 #include "bk-add/journal/boots.h"
 #include "bk-add/journal/cursor.h"
+#include "bk-add/journal/cut_streams.h"
 #include "bk-add/journal/files.h"
 #include "bk-add/journal/journal.h"
 #include "bk-add/journal/read/merge.h"
@@ -70,6 +71,15 @@ struct journal {
 	bool ends_omitted;
 	/* True if the position has passed such an entry since the last checkpoint. */
 	bool has_passed_omitted;
+	/* The newest entry whose size is in progress.omitted, or in an earlier gap. */
+	struct stamp counted;
+	struct cut_streams cuts;
+	enum {
+		CUTS_UNKNOWN,
+		/* `cuts` still lacks the entries that have the position's time. */
+		CUTS_RECALLED,
+		CUTS_CURRENT
+	} cuts_state;
 	struct bk_buf unmasked; /* A copy of the entry that is being masked. */
 	/* The process whose next line is being stored, or NULL. */
 	struct journalctl *source;
@@ -138,11 +148,19 @@ enum bk_input_result round_next_line(struct journal *j, struct bk_bytes *line);
 /* Record the position in the log if it has moved without a stored entry. */
 void round_checkpoint(struct journal *j);
 
+/* Find the lines that are cut at the position, unless they are known. This blocks. */
+enum bk_status entry_rules_recall(struct journal *j);
+/* Take note of an entry that is at or before the position. */
+void entry_rules_skip(struct journal *j, const struct stamp *entry,
+    struct bk_bytes line);
+/* Count the `size` that an omitted entry would have had in the log. */
+void entry_rules_count(struct journal *j, const struct stamp *entry,
+    size_t size);
 /* Return whether --omit drops the entry `line`. */
 bool entry_rules_omit(struct journal *j, const struct stamp *entry,
     struct bk_bytes line);
-/* Apply --mask to the next line of `source`, whose start may move. Return false if out of
- * memory. */
+/* Apply --mask to the next line of `source`, which will be stored and whose start may move.
+ * Return false if out of memory. */
 bool entry_rules_mask(struct journal *j, const struct stamp *entry,
     struct journalctl *source);
 /* Move the position to j->omitted, as if it were stored. All entries must be stored. */

@@ -38,6 +38,7 @@ return_to_shipped(struct journal *j)
 		j->progress.at = j->progress.shipped;
 	j->progress.has_moved = false;
 	j->reached = (struct stamp){0};
+	j->cuts_state = CUTS_UNKNOWN;
 	tail_stop(&j->tail);
 }
 
@@ -205,6 +206,9 @@ locate_position(struct journal *j)
 	/* A running journalctl may overlook the files that a flush has created. */
 	if (presence == ENTRY_RENUMBERED)
 		tail_stop(&j->tail);
+	/* The rank is then compared, which depends on the cuts at the position's time. */
+	if (presence == ENTRY_RENUMBERED)
+		j->cuts_state = CUTS_UNKNOWN;
 	/* The sequence number may now belong to another entry. */
 	if (presence == ENTRY_RENUMBERED || is_lost)
 		*at->sequence = '\0';
@@ -267,6 +271,8 @@ plan_round(struct journal *j)
 	j->boots = boots_plan(&j->outline, &j->progress.at);
 	j->boot = 0;
 	j->is_lost = !journal_is_streamed(j) && locate_position(j);
+	if ((status = entry_rules_recall(j)) != BK_OK)
+		return (status);
 	warn_of_vanished(j);
 	if (journal_is_streamed(j))
 		tail_stop(&j->tail);

@@ -101,6 +101,13 @@ stamp_format(const struct stamp *entry, char cursor[BK_CURSOR_SIZE])
 }
 
 void
+stamp_format_seek(const struct stamp *entry, char *option, size_t size)
+{
+	(void)snprintf(option, size, "--cursor=b=%s;m=%" PRIx64 ";t=%" PRIx64,
+	    entry->boot, entry->monotonic, entry->realtime);
+}
+
+void
 stamp_start_at(const struct stamp *entry, struct bk_journal_position *p)
 {
 	stamp_format(entry, p->stored);

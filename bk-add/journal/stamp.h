@@ -44,6 +44,8 @@ bool stamp_same_entry(const struct stamp *a, const struct stamp *b);
 /* Write the cursor of an entry that is not stored. It may have a secret, so --mask hides
  * its hash. */
 void stamp_format(const struct stamp *entry, char cursor[BK_CURSOR_SIZE]);
+/* Write the option of journalctl that seeks the time of `entry`, whatever its number. */
+void stamp_format_seek(const struct stamp *entry, char *option, size_t size);
 /* Make reading start at `entry`. No stored entry may have the same time. */
 void stamp_start_at(const struct stamp *entry, struct bk_journal_position *p);
 

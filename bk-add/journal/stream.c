@@ -6,7 +6,6 @@
  */
 #include "bk-add/journal/journal_impl.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <sysexits.h>
 
@@ -34,9 +33,7 @@ spawn(struct journal *j)
 		(void)snprintf(boot, sizeof(boot), "--boot=%s",
 		    j->boots.all[j->boot].boot);
 		if (stamp_same_boot(p, &j->boots.all[j->boot]))
-			(void)snprintf(cursor, sizeof(cursor),
-			    "--cursor=b=%s;m=%" PRIx64 ";t=%" PRIx64, p->boot,
-			    p->monotonic, p->realtime);
+			stamp_format_seek(p, cursor, sizeof(cursor));
 	} else if (*j->progress.at.stored != '\0') {
 		(void)snprintf(cursor, sizeof(cursor), "--cursor=%s",
 		    j->progress.at.stored);

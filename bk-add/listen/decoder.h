@@ -13,11 +13,12 @@
  * frees that buffer whenever it has no more entries. */
 #define DECODER_INPUT_MAX 65536
 
-/* The caller sets the first five members, and zeroes the others. */
+/* The caller sets the first six members, and zeroes the others. */
 struct decoder {
 	const struct options *o;
 	const struct bk_framing_spec *spec;
 	const char *sender; /* The name for warnings. */
+	uint8_t prefix_len; /* See message_prepare(). */
 	enum listen_framing framing;
 	bool has_delimiter; /* The user has chosen the delimiter. */
 

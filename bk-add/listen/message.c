@@ -1,11 +1,16 @@
 /* message.c - dates and filters one message. */
 #include "bk-add/listen/message.h"
 
+#include "bk-add/listen/listen_options.h"
 #include "bk-add/writer/append/time_order.h"
+#include "bk-add/writer/append/tracker.h"
+
+/* The bytes of the omitted messages that no entry has added to the log's size yet. */
+static int64_t omitted;
 
 bool
 message_prepare(const struct options *o, struct rules_input *rules,
-    struct bk_input_item *item, bool is_cut)
+    struct bk_input_item *item, size_t prefix_len, bool is_cut)
 {
 	struct bk_split_entry cut;
 	bool is_kept;
@@ -22,5 +27,10 @@ message_prepare(const struct options *o, struct rules_input *rules,
 	rules->is_inside_line |= is_cut;
 	is_kept = rules_apply(rules, &cut);
 	rules->is_inside_line = is_cut;
+	if (is_kept)
+		item->cut.file_offset = tracker_take_gap(&omitted);
+	else
+		omitted += (int64_t)(cut.payload.len +
+		    (o->listen->with_sender ? prefix_len : 0));
 	return (is_kept);
 }

@@ -13,8 +13,9 @@
 #include "tool/input.h"
 
 /* Return false if the message is omitted, and otherwise mask it in place. `is_cut` is true if
- * its end is missing or follows in another entry. */
+ * its end is missing or follows in another entry. The log's size counts an omitted message
+ * with the `prefix_len` bytes that --with-sender would add. */
 bool message_prepare(const struct options *o, struct rules_input *rules,
-    struct bk_input_item *item, bool is_cut);
+    struct bk_input_item *item, size_t prefix_len, bool is_cut);
 
 #endif

@@ -29,12 +29,13 @@ position_continue(const struct bk_ledger_meta *parked,
 	struct progress start, *g;
 	struct position end, p;
 
+	if (bk_ledger_has_gaps(parked) != bk_ledger_has_gaps(next))
+		return (false);
 	if (c == NULL)
 		return (bk_ledger_meta_custom(parked, BK_SOURCE_KEY) == NULL);
 	(void)snprintf(key, sizeof(key), "%.*s", (int)c->len,
 	    (const char *)c->value);
 	if (!position_is_source(parked, key) ||
-	    bk_ledger_has_gaps(parked) != bk_ledger_has_gaps(next) ||
 	    !position_get_start(parked, &start) ||
 	    position_get(parked, key, &end) != BK_OK ||
 	    position_get(next, key, &p) != BK_OK)

@@ -1,93 +1,14 @@
 /* journal_rules.c - applies the rules to the values of a journal entry in JSON. */
-#include "bk-add/writer/rules/line_rules.h"
+#include "bk-add/writer/rules/journal_rules.h"
 
 #include "base/text/prefix.h"
 #include "bk-add/writer/rules/expressions.h"
-#include "format/journal_json.h"
+#include "bk-add/writer/rules/line_rules.h"
 #include "format/json_scan.h"
 
 #include <ctype.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-#define STREAM_NAME_SIZE 80
-
-/* journald and the container runtimes cut a long line into several entries. */
-struct cuts {
-	bool before, after;
-};
 
 static struct rule_text text;
-/* The names of the streams whose last message was cut. */
-static char **cut_streams;
-static size_t ncut_streams;
-
-static bool
-has_value(struct bk_bytes entry, const char *name, const char *value)
-{
-	return (
-	    bk_bytes_equal(bk_journal_get(entry, name), bk_text_bytes(value)));
-}
-
-/* Write the name of the entry's stream, and return its index in cut_streams, or else ncut_streams. */
-static size_t
-find_stream(struct bk_bytes entry, char name[static STREAM_NAME_SIZE])
-{
-	struct bk_bytes id = bk_journal_get(entry, "CONTAINER_ID");
-	/* Only the priority distinguishes a container's two streams. */
-	bool is_stderr = id.len > 0 && has_value(entry, "PRIORITY", "\"3\"");
-	size_t i = 0;
-
-	if (id.len == 0)
-		id = bk_journal_get(entry, "_STREAM_ID");
-	(void)snprintf(name, STREAM_NAME_SIZE, "%d%.*s", is_stderr, (int)id.len,
-	    id.len > 0 ? (const char *)id.data : "");
-	while (i < ncut_streams && strcmp(cut_streams[i], name) != 0)
-		i++;
-	return (i);
-}
-
-static struct cuts
-find_cuts(struct bk_bytes entry)
-{
-	char name[STREAM_NAME_SIZE];
-	struct cuts c = {.before = ncut_streams > 0 &&
-		find_stream(entry, name) < ncut_streams};
-
-	if (bk_contains(entry, "\"CONTAINER_PARTIAL_") ||
-	    bk_contains(entry, "\"line-max\"")) {
-		struct bk_bytes ordinal =
-		    bk_journal_get(entry, "CONTAINER_PARTIAL_ORDINAL");
-
-		c.before |= ordinal.len > 0 &&
-		    !bk_bytes_equal(ordinal, bk_text_bytes("\"1\""));
-		c.after =
-		    has_value(entry, "CONTAINER_PARTIAL_MESSAGE", "\"true\"") ||
-		    has_value(entry, "_LINE_BREAK", "\"line-max\"");
-	}
-	return (c);
-}
-
-/* Remember whether the entry leaves its stream inside a line. */
-static void
-record_cuts(struct bk_bytes entry, struct cuts c)
-{
-	char name[STREAM_NAME_SIZE];
-	size_t i;
-
-	if (!c.before && !c.after)
-		return;
-	i = find_stream(entry, name);
-	if (c.after && i == ncut_streams) {
-		cut_streams = rules_require(
-		    reallocarray(cut_streams, i + 1, sizeof(*cut_streams)));
-		cut_streams[ncut_streams++] = rules_require(strdup(name));
-	} else if (!c.after && i < ncut_streams) {
-		free(cut_streams[i]);
-		cut_streams[i] = cut_streams[--ncut_streams];
-	}
-}
 
 /* Collect the next string or array of bytes in a value, which lists several if the field is
  * repeated. Return false if there is none. */
@@ -122,7 +43,7 @@ next_text(struct bk_bytes *value)
 }
 
 bool
-rules_omit_journal(struct bk_bytes entry)
+journal_rules_omit(struct bk_bytes entry)
 {
 	struct bk_json_scan scan = bk_json_scan(entry);
 	struct bk_json_member m;
@@ -159,17 +80,12 @@ mask_value(struct bk_bytes value, struct cuts cuts)
 }
 
 void
-rules_mask_journal(uint8_t *data, size_t len)
+journal_rules_mask(uint8_t *data, size_t len, struct cuts cuts)
 {
 	struct bk_json_scan scan = bk_json_scan((struct bk_bytes){data, len});
 	struct bk_bytes rest = {data, len};
 	struct bk_json_member m;
-	struct cuts cuts;
 
-	if (!rules_have_mask())
-		return;
-	cuts = find_cuts(rest);
-	record_cuts(rest, cuts);
 	while (bk_json_next(&scan, &m)) {
 		if (bk_bytes_equal(m.key, bk_text_bytes("MESSAGE")))
 			mask_value(m.value, cuts);

@@ -31,6 +31,20 @@ assert peer.recv(1) == b""' "$plain"
 	    'noise~x' 'token=****')"
 }
 
+# bats test_tags=quick
+@test "a log's size includes the omitted messages, with their prefixes" {
+	local size
+	plain=$(free_port)
+	start_receiver "${rules[@]}" --with-sender {tcp,udp}"://127.0.0.1:$plain"
+	gets 200 --data-binary $'noise\nfirst\nnoise'
+	echo noise | send_tcp
+	echo noise >"/dev/udp/127.0.0.1/$plain"
+	echo final >"/dev/udp/127.0.0.1/$plain"
+	has_stored '127.0.0.1 first|127.0.0.1 final|'
+	size=$(bk-ledger export in | bk-ledger import copy && bk-ledger du --format '%L\n' in copy | xargs)
+	[ "$size" = '90 90' ] || fail "the sizes are $size"
+}
+
 # shapes: prints each entry as the lengths of its runs of equal bytes.
 shapes() {
 	bk-read in | python3 -c 'import itertools, sys

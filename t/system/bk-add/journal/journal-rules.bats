@@ -51,15 +51,102 @@ socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(
 @test "1 KiB is masked on each side of a cut by journald or a container runtime" {
 	{ printf '%49146s' '' && printf '%s\n' token=secret next; } | journal_send
 	wait_until 60 has_messages 3
-	(with_journal python3 -c 'import socket
-for fields in ("a\nCONTAINER_ID=1\nCONTAINER_PARTIAL_MESSAGE=true", "b\nCONTAINER_ID=2",
-               "c\nCONTAINER_ID=1\nPRIORITY=3", "d\nCONTAINER_ID=1", "e\nCONTAINER_ID=1",
-               "f\nCONTAINER_ID=3\nCONTAINER_PARTIAL_ORDINAL=2"):
-    socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(
-        f"SYSLOG_IDENTIFIER=test\nMESSAGE={fields}\n".encode(), "/run/systemd/journal/socket")')
-	wait_until 60 has_messages 9
+	say_fields 'a CONTAINER_ID=1 CONTAINER_PARTIAL_MESSAGE=true' 'b CONTAINER_ID=2' \
+	    'c CONTAINER_ID=1 PRIORITY=3' {d,e}' CONTAINER_ID=1' \
+	    'f CONTAINER_ID=3 CONTAINER_PARTIAL_ORDINAL=2'
 	quietly --mask 'token=\K\w+' -- -t test -n all
 	says "$(printf '%1024s' '' | tr ' ' '*') ****** next * b c * e *"
+}
+
+# say_fields FIELDS...: sends a message for each argument, whose fields are separated by blanks.
+say_fields() {
+	local before
+	before=$(count_messages)
+	(with_journal python3 -c 'import socket, sys
+for fields in sys.argv[1:]:
+    socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(
+        "\n".join(f"SYSLOG_IDENTIFIER=test MESSAGE={fields} ".split(" ")).encode(),
+        "/run/systemd/journal/socket")' "$@")
+	wait_until 60 has_messages $((before + $#))
+}
+
+# begin_lines: leaves journald's stream on descriptor 7 and the containers 1 and 2 inside a line.
+# The container 3 has finished its line, and the container 4 never will.
+begin_lines() {
+	local part=CONTAINER_PARTIAL_MESSAGE=true
+	mkfifo input
+	start sender with_journal sh -c 'exec systemd-cat -t test <input'
+	exec 7>input
+	printf '%49146stoken=' '' >&7
+	wait_until 60 has_messages 1
+	say_fields "a CONTAINER_ID=1 $part" "b CONTAINER_ID=2 PRIORITY=3 $part" \
+	    "c CONTAINER_ID=3 $part" 'c CONTAINER_ID=3' "d CONTAINER_ID=4 $part" other
+	begun="$(printf '%1024s' '' | tr ' ' '*') * * * * * other"
+}
+
+end_lines() {
+	printf '%s\n' secret next >&7
+	wait_until 60 has_messages 9
+	say_fields {e,f}' CONTAINER_ID=1' 'g CONTAINER_ID=2' 'h CONTAINER_ID=2 PRIORITY=3' \
+	    'i CONTAINER_ID=3'
+	ended="$begun ****** next * f g * i"
+}
+
+@test "the rest of a cut line is masked in a later run, also after a rotation and a flush" {
+	local rules=(--mask 'token=\K\w+')
+	wrap_journalctl 'set -- "${@/--machine=guest/--quiet}"'
+	PATH=$PWD/bin:$PATH
+	begin_lines
+	ship_both "${rules[@]}"
+	says "$begun"
+	journal_ctl --rotate
+	journal_ctl --flush
+	end_lines
+	ship_both "${rules[@]}"
+	says "$ended"
+	[ "$(bk-read opaque | jq -r .MESSAGE | xargs)" = "$ended" ]
+}
+
+@test "the rest of a cut line is masked after a kill, and an unfinished line delays nothing" {
+	local rules=(--mask 'token=\K\w+' -- -t test -n all)
+	begin_lines
+	start add with_journal bk-journal -F log "${rules[@]}"
+	wait_until 60 says "$begun"
+	stop add KILL
+	end_lines
+	resume --wait "${rules[@]}"
+	says "$ended"
+}
+
+@test "--omit drops no part of a line, even if a run ends after the first" {
+	local rules=(--omit '.' -- -t test -n all)
+	say_fields 'a CONTAINER_ID=1 CONTAINER_PARTIAL_MESSAGE=true' noise
+	quietly "${rules[@]}"
+	say_fields {b,noise}' CONTAINER_ID=1' 'c CONTAINER_ID=2 CONTAINER_PARTIAL_ORDINAL=2'
+	{ printf '%49152s' d && printf '%s\n' e noise; } | journal_send
+	wait_until 60 has_messages 8
+	quietly "${rules[@]}"
+	says 'a b c d e'
+}
+
+# size_of LOG: prints the size that retention uses.
+size_of() {
+	bk-ledger du --format '%L\n' "$1" | head -n 1
+}
+
+@test "a log's size includes the omitted entries, also those at the end of a run" {
+	local batch operands=(-- -t test -n all '--output-fields=MESSAGE,SYSLOG_IDENTIFIER')
+	for batch in 'noise a noise noise b noise' 'noise noise' c; do
+		# shellcheck disable=SC2086 # one message for each word
+		say_at_once $batch
+		quietly --omit ^noise "${operands[@]}"
+	done
+	(with_journal bk-journal whole "${operands[@]}")
+	says 'a b c'
+	[ "$(size_of log)" = "$(size_of whole)" ]
+	[ "$(size_of log)" -gt 1000 ]
+	bk-ledger export log | bk-ledger import copy
+	[ "$(size_of copy)" = "$(size_of log)" ]
 }
 
 @test "a flush repeats no entry among simultaneous masked and omitted ones" {
