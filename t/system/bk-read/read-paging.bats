@@ -59,6 +59,7 @@ lists() {
 	prints 0 'c' -n 1 --before "$one:9" log
 }
 
+# bats test_tags=quick
 @test "--before repeats nothing after truncation has deleted its position" {
 	one=$(ledger app.1 a b) other=$(ledger app.2 x y)
 	ledger app.1 c d
