@@ -7,6 +7,7 @@
 #include "bk-read/bk-web/access.h"
 
 #include "base/log/log.h"
+#include "daemon/process/logging.h"
 #include "loop/core/addr.h"
 
 #include <arpa/inet.h>
@@ -15,6 +16,7 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <sysexits.h>
+#include <unistd.h>
 
 constexpr size_t ADDRESS_SIZE = BK_HOST_SIZE + sizeof("[]:65535");
 
@@ -102,6 +104,11 @@ open_tcp(struct access *a, const struct bk_inherited *in, const char *given)
 	int status;
 
 	complete_address(given, address);
+	if (bk_logging_is_journal(STDOUT_FILENO)) {
+		bk_log(BK_LOG_ERROR,
+		    "standard output is the journal, which would show the token to its readers; use bk-web.socket");
+		return (EX_CONFIG);
+	}
 	status =
 	    bk_sockets_open(&a->sockets, &(struct bk_opt_list){}, in, address);
 	if (status != 0)

@@ -10,7 +10,7 @@ static struct bk_opt table[] = {
     {0, "listen", BK_OPT_TEXT, .value = &address, .arg = "ADDR",
 	.help = "listen on this loopback PORT, or on unix:PATH"},
     {0, "max-searches", BK_OPT_INT, .value = &max_searches, .arg = "N",
-	.help = "run at most N searches at once", .min = 1, .max = 250},
+	.help = "run at most N searches at once", .min = 1, .max = 200},
     BK_COMMON_OPTS,
     BK_OPT_END,
 };

@@ -7,7 +7,7 @@
 #include "bk-read/bk-web/query.h"
 
 #include "base/array.h"
-#include "meta/chain/chain.h"
+#include "connect/operand.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -117,15 +117,16 @@ add_option(struct query *q, const struct command *c, json_t *option)
 		name, value != nullptr ? "with" : "without"));
 }
 
-/* A valid name neither begins with a hyphen nor consists of digits, as a ledger id does. */
+/* The commands use the same parser. A valid name does not begin with a hyphen. */
 static enum query_result
 add_log(struct query *q, const json_t *log)
 {
 	const char *name = json_string_value(log);
+	struct bk_operand operand;
 
 	if (name == nullptr)
 		return (refuse(q, "Each log name must be a string."));
-	if (!bk_named_log_valid(name))
+	if (!bk_operand_parse(name, &operand) || !operand.is_name)
 		return (refuse(q, "'%.128s' is not a valid log name.", name));
 	return (add_argument(q, "%s", name));
 }

@@ -197,6 +197,7 @@ serve(struct server *s)
 		if (!bk_loop_run_until(s->loop, &s->is_stopping, BK_FOREVER))
 			status = EX_OSERR;
 	}
+	s->is_stopping = true;
 	searches_free(s->searches);
 	bk_http_server_free(s->http);
 	return (status);

@@ -86,7 +86,8 @@ identify(const char *last_argument)
 	const char *pid = getenv("SYSTEMD_EXEC_PID");
 	bool is_service = pid != NULL ?
 	    bk_digits_value(pid) == getpid() && !isatty(STDERR_FILENO) :
-	    getenv("INVOCATION_ID") != NULL && bk_logging_has_journal();
+	    getenv("INVOCATION_ID") != NULL &&
+		bk_logging_is_journal(STDERR_FILENO);
 
 	if (!is_service)
 		return (false);

@@ -49,6 +49,9 @@ check_scope(const char *scope, const struct bk_setting *s)
 	if (has_word("bk-ship bk-journal bk-listen", scope, len))
 		return (
 		    "this program uses the settings of bk-add; write bk-add before the dot");
+	if (has_word("bk-web", scope, len))
+		return (
+		    "this program runs bk-read and bk-ledger; write those names before the dot");
 	if (!has_word(all, scope, len) ||
 	    (scope[len] == '@' &&
 		(strncmp(scope, INSTANCE_PREFIX, len + 1) != 0 ||

@@ -27,7 +27,7 @@ static const struct {
 };
 
 bool
-bk_logging_has_journal(void)
+bk_logging_is_journal(int fd)
 {
 	const char *stream = getenv("JOURNAL_STREAM");
 	uintmax_t device, inode;
@@ -35,8 +35,7 @@ bk_logging_has_journal(void)
 
 	return (stream != NULL &&
 	    sscanf(stream, "%ju:%ju", &device, &inode) == 2 &&
-	    fstat(STDERR_FILENO, &st) == 0 && st.st_dev == device &&
-	    st.st_ino == inode);
+	    fstat(fd, &st) == 0 && st.st_dev == device && st.st_ino == inode);
 }
 
 static void
@@ -100,7 +99,7 @@ bk_logging_init(const struct bk_logging_config *config)
 		max = BK_LOG_DEBUG;
 	bk_log_init(bk_log_program(), max, true);
 	with_time = config->time;
-	with_level = bk_logging_has_journal();
+	with_level = bk_logging_is_journal(STDERR_FILENO);
 	if (config->syslog)
 		bk_logging_to_syslog();
 	else

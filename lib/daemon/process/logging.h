@@ -16,8 +16,8 @@ struct bk_logging_config {
 };
 
 void bk_logging_init(const struct bk_logging_config *config);
-/* Return whether standard error is connected to the systemd journal. */
-bool bk_logging_has_journal(void);
+/* Return whether the descriptor is connected to the systemd journal. */
+bool bk_logging_is_journal(int fd);
 /* Log to syslog from now on. Use this when standard error is closed or is the
  * socket of a client. */
 void bk_logging_to_syslog(void);
