@@ -75,6 +75,7 @@ bk-ship --pla|in
 bk-ship numbers some-fi|le 
 bk-journal num|bers 
 bk-listen --with-s|ender 
+bk-web --max-s|earches 
 bk-ledger trun|cate 
 bk-read num|bers 
 bk-ledger bookie --cookie sh|ow 
@@ -112,6 +113,7 @@ hub-sub -s me orders -- xar|gs '
 	[ "$(offers 'bk-ship numbers some-fi')" = some-file ]
 	[ "$(offers 'bk-journal num')" = numbers ]
 	[ "$(offers 'bk-listen --with-s')" = --with-sender ]
+	[ "$(offers 'bk-web --max-s')" = --max-searches ]
 	[ "$(offers 'bk-ledger trun')" = truncate ]
 	[ "$(offers 'bk-read nu')" = $'numbers\nnuts' ]
 	[ "$(offers 'bk-ledger bookie ')" = $'b1\nb2\nb3' ]

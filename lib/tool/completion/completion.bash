@@ -27,4 +27,4 @@ _bk() {
 	done < <("$1" --complete -- "${words[@]:1}" 2>/dev/null)
 }
 
-complete -F _bk bk-add bk-ship bk-journal bk-listen bk-read bk-ledger bk-bookied bk-gate hub-pub hub-sub hub-relay
+complete -F _bk bk-add bk-ship bk-journal bk-listen bk-read bk-web bk-ledger bk-bookied bk-gate hub-pub hub-sub hub-relay

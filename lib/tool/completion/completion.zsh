@@ -1,4 +1,4 @@
-#compdef bk-add bk-ship bk-journal bk-listen bk-read bk-ledger bk-bookied bk-gate hub-pub hub-sub hub-relay
+#compdef bk-add bk-ship bk-journal bk-listen bk-read bk-web bk-ledger bk-bookied bk-gate hub-pub hub-sub hub-relay
 # completion.zsh - zsh completion for all programs.
 # The program computes the candidates when it is run with --complete.
 

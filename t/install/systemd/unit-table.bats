@@ -16,7 +16,7 @@ row() {
 	while read -ra words; do
 		row "${words[@]}"
 	done <table | sort >listed
-	for file in "$top"/*/etc/*.{service,socket,timer}; do
+	for file in "$top"/*/etc/*.{service,socket,timer} "$top"/*/*/units/*; do
 		unit=$(basename "$file" .service)
 		settings=$(sed -n 's/%i/X/; s,^EnvironmentFile=-/etc/bk/,,p' "$file")
 		[[ $file != *.service ]] || settings=${settings:-config}
@@ -26,7 +26,7 @@ row() {
 }
 
 @test "each unit with a settings file declares the variables that it uses" {
-	for file in "$top"/*/etc/*.service; do
+	for file in "$top"/*/{etc,*/units}/*.service; do
 		[ "$(sed -n 's/^Environment *= *BK_UNIT_VARIABLES=//p' "$file")" = \
 		    "$(grep -v '^#' "$file" | grep -oP '\$\{?\K(?!MAINPID)\w+' | LC_ALL=C sort | paste -sd ,)" ]
 	done

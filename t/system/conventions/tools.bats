@@ -191,7 +191,7 @@ shared_options() {
 @test "each manual page describes or refers to exactly the options of its program" {
 	local page
 	described bk.7 bk-{add,ship,listen}.1 bk-bookied.8 >shared
-	for page in bk-{add,ship,journal,listen,read}.1 hub-pub.1 hub-sub.1 bk-bookied.8 hub-relay.8; do
+	for page in bk-{add,ship,journal,listen,read,web}.1 hub-pub.1 hub-sub.1 bk-bookied.8 hub-relay.8; do
 		"${page%.*}" --complete | sed -n 's/^\(--[a-z-]*\).*/\1/p' | sort -u >actual
 		referred "$page" >elsewhere
 		{
@@ -234,6 +234,7 @@ shared_options() {
 	bk-listen.1 --with-sender
 	bk-ledger.1 status create close -n -y -J -o
 	bk-read.1 -n -c -f -F --since --cursor -J
+	bk-web.1 --listen --max-searches
 	hub-pub.1 -m -H --keep --probe -i
 	hub-sub.1 -s -c -j --match --shared
 	bk-bookied.8 --cluster --data --journal --listen
@@ -282,7 +283,7 @@ has_common_line() {
 
 @test "--help has one line for the common options, and describes the main ones" {
 	local program
-	for program in bk-{add,ship,journal,listen,read,bookied} hub-{pub,sub,relay}; do
+	for program in bk-{add,ship,journal,listen,read,web,bookied} hub-{pub,sub,relay}; do
 		has_common_line "$program"
 	done
 	has_common_line bk-ledger list

@@ -27,6 +27,7 @@ install_manual() {
 	python bk-python
 	rotated bk-ship bk-shipping
 	search bk-read bk-ledger-index
+	browser bk-web
 	retention bk-ledger-retention hub-pub
 	backup bk-ledger-backup bk-operate
 	upgrade bk-upgrade
