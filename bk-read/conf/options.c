@@ -55,7 +55,7 @@ static struct bk_opt table[] = {
 	.help = "end that ledger's log before this position"},
     {0, "since", BK_OPT_TEXT, .value = &given.since, .arg = "WHEN",
 	.help = "start at WHEN: 10m, today, 03:00, 2026-12-24"},
-    {0, "until", BK_OPT_TEXT, .value = &given.until, .arg = "WHEN",
+    {0, "until", BK_OPT_TEXT, BK_OPT_BRIEF, &given.until, .arg = "WHEN",
 	.help = "stop before WHEN, even with -f or -F"},
     {0, "for", BK_OPT_TIME, BK_OPT_BRIEF, &given.length, .arg = "TIME",
 	.help = "stop TIME after --since"},

@@ -1,4 +1,4 @@
-"""paging_model.py SEED: compares bk-read --before with lists of the entries that were stored.
+"""paging_model.py SEED: compares bk-read --before with lists of the stored entries.
 
 The logs have several ledgers, and times that repeat or step back.
 """
