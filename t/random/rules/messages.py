@@ -1,6 +1,7 @@
 """Writes the messages of t/random/rules/run, and checks what is stored of them.
 
     print SEED                              print a batch
+    part 0|1                                send a container's next part; 1 cuts it
     send SEED PORT HTTP_PORT required|optional WAY...   send a batch in each way
     check journal|listen LOG                compare the log with all batches
     search PATH...                          fail if a file reveals a secret or a rule
@@ -20,6 +21,10 @@ from pathlib import Path
 SENT = Path("sent")
 HEALTH_CHECK = "GET /healthz"
 SECRET = "SECRET"
+MARGIN = 1024
+# The first and last text of a container's part, if it is cut there.
+REST, CUT = f"debug {SECRET}", " token="
+PADDING = "~" * MARGIN
 
 
 def lines_of(path: Path) -> list[str]:
@@ -28,6 +33,11 @@ def lines_of(path: Path) -> list[str]:
 
 def read_batches() -> list[tuple[bool, list[str]]]:
     return list(map(json.loads, lines_of(SENT)))
+
+
+def record(is_required: bool, lines: list[str]) -> None:
+    with SENT.open("a") as file:
+        print(json.dumps([is_required, lines]), file=file)
 
 
 def new_batch(rng: random.Random, is_required: bool) -> list[str]:
@@ -39,9 +49,21 @@ def new_batch(rng: random.Random, is_required: bool) -> list[str]:
         lines.append(HEALTH_CHECK if rng.random() < noise else rng.choice([
             f"{name} {HEALTH_CHECK}", f"debug {name}", f"{name} pin 123456",
             f'{name} "\u00e9" token={SECRET}{rng.randrange(99999)} end']))
-    with SENT.open("a") as file:
-        print(json.dumps([is_required, lines]), file=file)
+    record(is_required, lines)
     return lines
+
+
+def send_part(is_cut: bool) -> None:
+    batches = read_batches()
+    parts = [lines[0] for _, lines in batches if PADDING in lines[0]]
+    start = REST if parts and parts[-1].endswith(CUT) else ""
+    line = f"{start}{PADDING}[{len(batches)}.0]{PADDING}{CUT if is_cut else ''}"
+    record(True, [line])
+    fields = f"SYSLOG_IDENTIFIER=test\nCONTAINER_ID=1\nMESSAGE={line}\n"
+    if is_cut:
+        fields += "CONTAINER_PARTIAL_MESSAGE=true\n"
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as peer:
+        peer.sendto(fields.encode(), "/run/systemd/journal/socket")
 
 
 def send(way: str, lines: list[str], port: int, http_port: int) -> None:
@@ -79,6 +101,9 @@ def check_hidden(text: str, where: str) -> None:
 
 
 def stored_forms(line: str) -> set[str]:
+    if PADDING in line:
+        head, tail = MARGIN * line.startswith(REST), MARGIN * line.endswith(CUT)
+        return {"*" * head + line[head:len(line) - tail] + "*" * tail}
     words = ["token=".ljust(len(w), "*") if SECRET in w else w for w in line.split(" ")]
     masked = " ".join(words)
     return {masked, masked.replace("123456", "******")}
@@ -108,7 +133,8 @@ def check(program: str, log: str) -> None:
         assert message in stored_forms(line), f"FAILED: {line!r} became {message!r}"
     for is_required, lines in batches:
         for line in lines:
-            if is_required and line != HEALTH_CHECK and not line.startswith("debug "):
+            is_noise = line == HEALTH_CHECK or line.startswith("debug ")
+            if is_required and (PADDING in line or not is_noise):
                 assert name_of(line) in names, f"FAILED: {line!r} is lost"
 
 
@@ -116,6 +142,8 @@ def main() -> None:
     match sys.argv[1:]:
         case ["print", seed]:
             print(*new_batch(random.Random(seed), True), sep="\n")
+        case ["part", is_cut]:
+            send_part(is_cut == "1")
         case ["send", seed, port, http_port, need, *ways]:
             rng = random.Random(seed)
             for way in ways:
