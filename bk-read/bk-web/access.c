@@ -11,6 +11,7 @@
 #include "loop/core/addr.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -113,7 +114,11 @@ open_tcp(struct access *a, const struct bk_inherited *in, const char *given)
 	    bk_sockets_open(&a->sockets, &(struct bk_opt_list){}, in, address);
 	if (status != 0)
 		return (status);
-	arc4random_buf(secret, sizeof(secret));
+	if (getentropy(secret, sizeof(secret)) == -1) {
+		bk_log(BK_LOG_ERROR, "cannot create a token: %s",
+		    strerror(errno));
+		return (EX_OSERR);
+	}
 	(void)sodium_bin2hex(a->token, sizeof(a->token), secret,
 	    sizeof(secret));
 	(void)printf("http://%s/#token=%s\n", a->sockets.names[0], a->token);

@@ -22,7 +22,7 @@ struct command {
 	const char *const *words, *const *flags, *const *valued;
 };
 
-#define LIST(...) ((const char *const[]){__VA_ARGS__ __VA_OPT__(, ) nullptr})
+#define LIST(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 /* Add no option that names a file, a bookie or a cluster, or that changes anything. */
 static const struct command commands[] = {
@@ -32,7 +32,7 @@ static const struct command commands[] = {
 	LIST("before", "count", "every", "exclude", "find", "for", "format",
 	    "from", "grep", "match", "number", "omit", "since", "stats",
 	    "unless", "until", "where")},
-    {"logs", LIST("bk-ledger", "logs", "-J"), LIST(), LIST("match")},
+    {"logs", LIST("bk-ledger", "logs", "-J"), LIST(nullptr), LIST("match")},
 };
 
 const struct command *

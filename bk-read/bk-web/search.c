@@ -308,7 +308,7 @@ searches_start(struct searches *all, const struct query *q,
 	struct child child;
 	int error = ENOMEM;
 
-	if (s == nullptr)
+	if (s == NULL)
 		return (-1);
 	s->all = all;
 	s->output = (struct pipe){.fd = -1, .add_lines = add_output};
@@ -347,7 +347,7 @@ searches_new(struct bk_loop *loop, struct bk_http_server *http)
 {
 	struct searches *all = calloc(1, sizeof(*all));
 
-	if (all == nullptr)
+	if (all == NULL)
 		return (nullptr);
 	all->loop = loop;
 	all->http = http;

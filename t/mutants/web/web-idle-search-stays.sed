@@ -3,4 +3,4 @@
 # test: t/system/bk-web/searches.bats
 # case: a command cannot forge the end, and a closed connection ends an idle one
 # expect: has_searches 0
-s/(void)bufferevent_enable(c->bev, EV_READ);//
+s/c->closed = closed;/c->closed = NULL;/

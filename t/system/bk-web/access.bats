@@ -68,11 +68,11 @@ arguments_of() {
 		while read -r option body; do
 			body="{\"options\":[[\"$option\"${body:+,\"x\"}]]}"
 			[ "$(query $path "$body")" != '["exit",0]' ] || echo "$option"
-		done <options | sort | xargs >"$path"
+		done <options | sort | xargs >"$path.allowed"
 	done
-	[ "$(<logs)" = match ]
-	[ "$(<read)" = "any before count every exclude fields find follow-name for format from grep \
-ignore-case journal match merge number omit print-period since stats tally unless until where" ]
+	[ "$(<logs.allowed)" = match ]
+	[ "$(<read.allowed)" = "any before count every exclude fields find follow-name for format from \
+grep ignore-case journal match merge number omit print-period since stats tally unless until where" ]
 }
 
 @test "a position cannot reach the ledger of another log, and reading recovers nothing" {

@@ -27,10 +27,12 @@ follow='{"options":[["follow-name"]],"logs":["app"]}'
 	printf '%s\0' '<script>alert(1)</script>' $'x\n["exit",0]\r\n\x1b[2J' $'\xff\xc3(' \
 	    $'{"<img src=x>\\u0001":"<b>","\xff":1}' | tee entries | bk-add -q -0 "$name"
 	start_web bk-web
-	query read "{\"options\":[[\"fields\"]],\"logs\":[\"$name\"]}" -D headers >got
-	query read "{\"options\":[[\"tally\"],[\"format\",\"%s\"]],\"logs\":[\"$name\"]}" >>got
-	query read '{"options":[["since","<b>\n[\"exit\",0]\u001b"]],"logs":["app"]}' >>got
-	query logs '{}' >>got
+	{
+		query read "{\"options\":[[\"fields\"]],\"logs\":[\"$name\"]}" -D headers
+		query read "{\"options\":[[\"tally\"],[\"format\",\"%s\"]],\"logs\":[\"$name\"]}"
+		query read '{"options":[["since","<b>\n[\"exit\",0]\u001b"]],"logs":["app"]}'
+		query logs '{}'
+	} >got
 	grep -i '^Content-Type: application/x-ndjson' headers
 	iconv -f UTF-8 -t UTF-8 got >/dev/null
 	run -1 grep -P '[\x00-\x1f]' got
