@@ -330,7 +330,7 @@ on_published(void *arg, void *tag, enum bk_status status, uint64_t id)
 	if (status == BK_ENOTKEPT) {
 		on_refused(p, (uintptr_t)tag);
 	} else {
-		p->sent |= status != BK_EUNREACHABLE && status != BK_EOLDHUB;
+		p->sent |= status != BK_EUNREACHABLE;
 		fail(p, status);
 	}
 	count_responses(p, 1);

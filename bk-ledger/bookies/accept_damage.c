@@ -29,11 +29,9 @@ is_known_intact(struct bk_runtime *s, const char *id)
 	b = bookie_list_find(&l, id);
 	is_up = b != NULL && b->responded;
 	bookie_list_fini(&l);
-	/* A bookie of release 0.7.0 sends only the second field. */
 	return (is_up &&
 	    admin_query_state(s, id, QUERY_TIMEOUT, reply) == BK_OK &&
-	    reply_field_number(reply, "has_damage") == 0 &&
-	    reply_field_number(reply, "damaged") == 0);
+	    reply_field_number(reply, "has_damage") == 0);
 }
 
 int

@@ -161,7 +161,7 @@ dismiss_connection(struct client *c, const struct dismissal *how)
 	struct client_streams *streams = client_streams(c);
 	struct hub *hub = how->hub;
 
-	if (how->shard == 0 || streams->level < BK_HUB_LEVEL_MIN) {
+	if (how->shard == 0 || streams->level == 0) {
 		hub->reconnects_until =
 		    bk_now(hub->runtime->env) + RECONNECT_TIME;
 		client_end(c, how->why);

@@ -270,7 +270,7 @@ send_records(struct attachment *a, const struct record *m, size_t n)
 bool
 attachment_accepts_runs(const struct attachment *a)
 {
-	return (client_streams(a->client)->level >= BK_HUB_LEVEL_MIN &&
+	return (client_streams(a->client)->level > 0 &&
 	    is_plain(a, attachment_jobs(a)));
 }
 

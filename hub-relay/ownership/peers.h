@@ -9,7 +9,6 @@
  *
  * A peer that has responded to a ping is alive, and a silent peer may only be
  * suspended. Both keep their shards until their sessions in the store expire.
- * A hub whose feature level is too low always counts as dead; see old_hubs.h.
  */
 #ifndef HUB_PEERS_H
 #define HUB_PEERS_H

@@ -39,10 +39,6 @@ link_explain(const char *why)
 		return ("the remote hub's peers file does not list this "
 			"hub's public key for the local region; add the key "
 			"to that file");
-	if (strcmp(why, LINK_OLD_HUB) == 0)
-		return (
-		    "the remote hub's release is older than " BK_HUB_OLDEST_RELEASE
-		    "; stop all hubs of that region, then upgrade them");
 	if (strcmp(why, LINK_RESTORED) == 0)
 		return (
 		    "the remote region was restored from a backup and lacks "

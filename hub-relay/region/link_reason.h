@@ -20,7 +20,6 @@
 #define LINK_MALFORMED "no region speaks like that"
 #define LINK_OTHER_KEY \
 	"the peers file there says another key of this region, or none"
-#define LINK_OLD_HUB "its release is older than " BK_HUB_OLDEST_RELEASE
 #define LINK_RESTORED \
 	"it was restored, and lacks messages that were sent here: " \
 	"start a hub there with --restored"

@@ -81,7 +81,6 @@ enum bk_status {
 	BK_ERESTORING, /* The restore of a backup has not finished. */
 	BK_EMOVED,     /* The embedded store is retired; see lmdb_moved.h. */
 	BK_ERESTORED,  /* A restore has undone the position that was in use. */
-	BK_EOLDHUB,    /* The hub's feature level is below BK_HUB_LEVEL_MIN. */
 	BK_ENOTKEPT,   /* The topic would not keep the message. */
 	BK_EUNSEALED,  /* The topic accepts only encrypted messages. */
 

@@ -48,31 +48,6 @@ make_target() {
 	prints_nothing find root ! -type d -o -name bk
 }
 
-@test "make install deletes the removed units, and a staged installation checks nothing" {
-	local units=root/usr/local/lib/systemd/system
-	mkdir -p system/etc $units
-	echo '@daily root bk-add --resume log file' >system/etc/crontab
-	touch $units/bk-{add@.service,receive.socket,receive@.service}
-	install -D /dev/null root/usr/local/bin/bk-add
-	DPKG_ROOT=$dir/system make_target install DESTDIR="$dir/root"
-	[ -s $units/bk-ship@.service ]
-	prints_nothing find root -name 'bk-add@*' -o -name 'bk-receive*'
-}
-
-# bats test_tags=root
-@test "make install in another PREFIX checks the system only if it replaces programs" {
-	export DPKG_ROOT=$dir/system
-	mkdir -p system/etc
-	echo '@daily root bk-add --resume log file' >system/etc/crontab
-	make_target install PREFIX="$dir/root"
-	rm -r root/lib
-	run -2 make_target -j2 -k install PREFIX="$dir/root"
-	[[ $output = *'/etc/crontab:1: bk-add --resume: use "bk-ship'* ]]
-	[ ! -e root/lib ]
-	make_target install PREFIX="$dir/root" BK_FORCE_UPGRADE=1
-	[ -s root/lib/libbk.a ]
-}
-
 @test "make install and uninstall refuse a directory with a blank or a tilde" {
 	local target setting
 	echo precious >my

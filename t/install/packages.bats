@@ -100,12 +100,8 @@ with_bookie() {
 	    read -r _ <ready; rm ready; $1; kill \$!; wait \$!"
 }
 
-packages() {
-	inside dpkg-query -W -f '${Package} ${Version} ${Status}\n' 'bk-*' 'libbk*'
-}
-
-@test "an upgrade keeps the configuration and the entries, and may be refused first" {
-	local deb link=/etc/systemd/system/multi-user.target.wants/bk-add@app.service
+@test "an upgrade keeps the configuration and the entries" {
+	local deb
 	inside sed -i 's|^#cluster .*|cluster local:/var/lib/bk-bookied/store|' \
 	    /etc/bk/config
 	printf 'id one\nlisten 127.0.0.1:0\n' >>"$fresh/etc/bk/config"
@@ -117,15 +113,7 @@ packages() {
 		dpkg-deb --root-owner-group -b next "$deb" >/dev/null
 		rm -r next
 	done
-	ln -s /lib/systemd/system/bk-add@.service "$fresh$link"
-	packages >before
-	run -1 inside sh -c 'dpkg -i /debs/*.deb'
-	[ "$(grep -c "^$link: .* enable --now bk-ship@app" <<<"$output")" = 5 ]
-	run -100 inside sh -c 'apt-get -qy install /debs/*.deb'
-	packages | diff before -
-
-	inside sh -c 'BK_FORCE_UPGRADE=1 apt-get -qy install /debs/*.deb'
-	rm "$fresh$link"
+	inside sh -c 'apt-get -qy install /debs/*.deb'
 	[ "$(inside dpkg-query -W -f '${Version} ' bk-tools bk-bookie bk-hub)" = \
 	    '99 99 99 ' ]
 	run --separate-stderr -0 with_bookie 'bk-read log'

@@ -37,7 +37,6 @@ static const struct {
     {"/available/*", TARGET_PUBLIC},
     {"/cookies/*", TARGET_PUBLIC},
     {"/available/readonly/*", TARGET_PUBLIC},
-    {"-bk/allows-lag", TARGET_PUBLIC},
     {"-bk/dedicated", TARGET_PUBLIC},
     {"-bk/loading", TARGET_PUBLIC},
     {"-bk/region", TARGET_PUBLIC},

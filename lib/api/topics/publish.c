@@ -81,8 +81,8 @@ outcome_of(enum bk_status status)
 {
 	return (status == BK_EUNREACHABLE || status == BK_EACCESS ||
 		    status == BK_ETOOBIG || status == BK_EBADREQ ||
-		    status == BK_EMOVED || status == BK_EOLDHUB ||
-		    status == BK_ENOTKEPT || status == BK_EUNSEALED ?
+		    status == BK_EMOVED || status == BK_ENOTKEPT ||
+		    status == BK_EUNSEALED ?
 		BK_NOT_STORED :
 		BK_UNKNOWN);
 }

@@ -62,7 +62,6 @@ struct bk_hub_events {
 	 *
 	 * - EUNREACHABLE: no hub accepted the message in time.
 	 * - EACCESS: the hubs reject this client or this operation.
-	 * - EOLDHUB: the hub's feature level is too low; nothing was sent.
 	 * - EOUTCOME: the message may or may not be stored.
 	 * - ETOOBIG, EBADREQ: the message is too large or malformed.
 	 * - ENOTKEPT: the message has BK_PUB_MUST_KEEP, and nobody would get it.
@@ -179,7 +178,7 @@ struct bk_hub_sub_events {
 	 * - EEXIST: the subscription already exists.
 	 * - EHELD: another connection is using the subscription.
 	 * - EINVAL: the hub does not support the filter.
-	 * - EACCESS, EOLDHUB, EUNREACHABLE: as for a publish.
+	 * - EACCESS, EUNREACHABLE: as for a publish.
 	 */
 	void (*ready)(void *arg, enum bk_status status,
 	    const struct bk_hub_response *response);

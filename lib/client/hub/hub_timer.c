@@ -11,7 +11,7 @@
 
 struct scan {
 	int64_t now;
-	/* Waiting will not fix an authentication failure or an old hub. */
+	/* Waiting will not fix an authentication failure. */
 	bool is_hopeless;
 	bool waits;
 	bool stuck;
@@ -100,8 +100,7 @@ report_outage(struct bk_hub *h, bool stuck)
 static void
 tick(struct bk_hub *h, int64_t now)
 {
-	struct scan scan = {.now = now,
-	    .is_hopeless = h->refused || bk_hub_has_only_old_hubs(h)};
+	struct scan scan = {.now = now, .is_hopeless = h->refused};
 	struct bk_hub_link *link;
 	struct bk_hub_route *r;
 

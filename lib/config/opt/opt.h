@@ -104,10 +104,6 @@ struct bk_program {
 	/* The option table, which ends with BK_COMMON_OPTS (common.h) and
 	 * BK_OPT_END. */
 	struct bk_opt *opts;
-	/* If set, this is called before an unknown option, such as "-x" or "--name", is
-	 * reported. It may exit with a more helpful message. */
-	void (*explain_unknown)(const struct bk_program *p, const char *option,
-	    int argc, char **argv);
 };
 
 /*

@@ -173,10 +173,7 @@ set_service(struct bk_registry *r, struct bookie *b,
 		return;
 	}
 	b->service.free_space = service->free_space;
-	/* The last member is compared by itself, because padding follows it. */
-	if (had && b->service.knows_lag == service->knows_lag &&
-	    memcmp(&b->service, service,
-		offsetof(struct bk_service_info, knows_lag)) == 0)
+	if (had && memcmp(&b->service, service, sizeof(*service)) == 0)
 		return;
 	b->service = *service;
 	b->info.service = &b->service;

@@ -56,8 +56,6 @@ struct bk_service_info {
 	/* Property "bk.disk-full": the percentage of disk usage at which the bookie
 	 * becomes read-only, or 0 if unknown. */
 	int64_t disk_full;
-	/* Property "bk.lag", without which release 0.7.0 takes the bookie for outdated. */
-	bool knows_lag;
 };
 
 /* The encoder appends to `out` and returns 0, or -1 when out of memory. The

@@ -17,7 +17,6 @@ load ../../lib/shell/server-work
 	ssh one tar -C /etc/bk -c client-keys | ssh web1 tar -C /etc/bk -x
 	start_work web1
 	run ! ssh one systemctl is-active bk-gate
-	refuses 64 'bk-server admit' one bk-server export client
 	refuses 78 'Converting' one bk-server rekey
 	machines replace three
 	set_up three

@@ -55,8 +55,6 @@ does_not_start() {
 	refuses 65 'not the complete' two bk-server import < <(head -c -4 keys.tgz)
 	refuses 65 'not the complete' two bk-server import </dev/null
 	etc_files two | diff before -
-	refuses 64 'bk-server admit' one bk-server export client
-	[[ $output = *'bk-server revoke'* ]]
 	ssh two 'bk-ledger cluster credentials /etc/bk; rm -r /etc/bk/server-keys'
 	refuses 78 'export server' two bk-server create
 	ssh two 'rm -r /etc/bk/client-keys; bk-server keys one two'

@@ -128,7 +128,6 @@ limits_groups() {
 	refuses 78 'use the port 3180' logs bk-server keys logs:4000 web7 web8
 	refuses 78 'bk-server keys' logs bk-server move
 	refuses 78 'needs ZooKeeper' logs bk-server replace
-	refuses 64 'bk-server admit' logs bk-server export client
 	refuses 64 usage logs bk-server admit web7 --force
 	etc_files logs | diff before -
 

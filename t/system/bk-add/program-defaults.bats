@@ -111,3 +111,10 @@ is_refused() {
 	run -78 bk-listen in - </dev/null
 	[[ $output = 'bk-listen: address -: no listening socket'* ]]
 }
+
+@test "bk-ship obeys the settings of bk-add" {
+	echo 'bk-add.keep-time 1h' >config
+	echo line >app.log
+	bk-ship -C config app app.log
+	[ "$(bk-ledger logs -o %a app)" = 3600000 ]
+}

@@ -180,7 +180,6 @@ status_table() {
 	bk-bookied 71 FEW_FDS = --data other --id other --listen 127.0.0.1:0
 	bk-bookied 73 in t/system/bk-bookied/modes.bats
 	bk-bookied 74 in t/system/bk-bookied/disk.bats
-	bk-bookied 76 in t/system/bk-bookied/earlier-release.bats
 	bk-bookied 77 FOREIGN = --data other --id other --listen 127.0.0.1:0
 	bk-bookied 78 = -C bad.config
 	hub-relay 0 = --list hubs
@@ -192,7 +191,7 @@ status_table() {
 	hub-relay 73 = --listen 127.0.0.1:0 --ports-file /nowhere/x
 	hub-relay 74 = --list hubs >/dev/full
 	hub-relay 75 in t/system/hub-relay/delete.bats
-	hub-relay 76 in t/system/hub-relay/old-releases.bats
+	hub-relay 76 in t/system/hub-relay/delete.bats
 	hub-relay 77 FOREIGN = --listen 127.0.0.1:0
 	hub-relay 78 = -C bad.config
 	END

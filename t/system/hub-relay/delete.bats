@@ -203,3 +203,12 @@ link_regions() {
 	in_region ams delete t0 -y
 	[ "$(in_region fra sub -s x -c 1 t0)" = one ]
 }
+
+@test "an Apache hub can neither delete a topic nor list the subscriptions" {
+	start apache env -C "$top" apache-hubs
+	wait_until 60 test -s apache.out
+	run -76 hub-relay --hub "$(<apache.out)" --delete -y t
+	[[ $output = *'does not support --delete'* ]]
+	run -76 hub-relay --hub "$(<apache.out)" --list subscriptions
+	[[ $output = *'does not support --list subscriptions'* ]]
+}

@@ -78,10 +78,6 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 		link_down(link, NULL);
 		return;
 	}
-	if (link->is_old) {
-		link_down(link, NULL); /* The reason has been recorded. */
-		return;
-	}
 	if (why == BK_CONN_REFUSED)
 		link->hub->refused = true;
 	else if (link->hub->refused)
@@ -227,7 +223,6 @@ on_dialed(void *arg, int error)
 	struct bk_hub_link *link = arg;
 
 	if (error != 0) {
-		link->is_old = false; /* It may have stopped for its upgrade. */
 		link_down(link, bk_dial_strerror(error));
 		return;
 	}

@@ -154,17 +154,6 @@ replace_hung_default(struct bk_hub_link *link)
 		bk_hub_route_set_owner(any, link);
 }
 
-/* Disconnect from a hub whose level is too low, without having used its map. The client
- * tries the other hubs, and later this one again, which may have been upgraded. */
-static void
-refuse_old_hub(struct bk_hub_link *link)
-{
-	bk_hub_set_response_error(link,
-	    &(struct bk_hub_response){
-		.text = bk_text_bytes(bk_status_text(BK_EOLDHUB))});
-	bk_conn_finish(link->dialer.conn);
-}
-
 void
 bk_hub_owners_handle_response(struct bk_hub_link *link,
     const struct bk_hub_response *r)
@@ -176,11 +165,6 @@ bk_hub_owners_handle_response(struct bk_hub_link *link,
 	bool has_map = r->code == BK_HUB_OK &&
 	    bk_hub_owners_decode(r->result, &o) == BK_OK;
 
-	link->is_old = has_map && o.features < BK_HUB_LEVEL_MIN;
-	if (link->is_old) {
-		refuse_old_hub(link);
-		return;
-	}
 	link->announced = true;
 	bk_hub_credit_sample(link, bk_clock_now() - link->queried_at);
 	if (has_map) {

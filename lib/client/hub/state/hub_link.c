@@ -149,24 +149,5 @@ bk_hub_link_connect_any(struct bk_hub *h, int64_t now)
 bool
 bk_hub_link_has_features(const struct bk_hub_link *link)
 {
-	return (link->features >= BK_HUB_LEVEL_MIN);
-}
-
-bool
-bk_hub_has_only_old_hubs(const struct bk_hub *h)
-{
-	const struct bk_hub_link *link;
-	bool has_old = false;
-
-	if (h->region != BK_REGION_UNKNOWN)
-		return (false);
-	TAILQ_FOREACH(link, &h->links, next) {
-		bool has_failed =
-		    link->state != BK_LINK_IS_UP && link->dialer.failures > 0;
-
-		if (!link->is_old && !has_failed)
-			return (false);
-		has_old |= link->is_old;
-	}
-	return (has_old);
+	return (link->features > 0);
 }

@@ -142,39 +142,6 @@ test_receiver(void)
 	world_end(&w);
 }
 
-static void
-on_refused(void *is_refused, enum bk_hub_code code, const char *why)
-{
-	*(bool *)is_refused =
-	    code == BK_HUB_UNEXPECTED && strcmp(why, LINK_OLD_HUB) == 0;
-}
-
-static void
-test_old_source(void)
-{
-	static const struct repl_receiver_events events = {on_request,
-	    on_refused};
-	struct region_msg accept = remote_hub();
-	struct bk_buf out = {0};
-	bool is_refused = false;
-	struct repl_receiver *f;
-	struct world w;
-
-	tap_case("a source whose level is too low is refused");
-	begin(&w);
-	f = sim_checked(repl_receiver_new(w.hub.shard, LIST_FIRST(&remotes.all),
-	    &events, &is_refused));
-	accept.features = 3;
-	if (region_msg_put(&accept, &out) == -1)
-		abort();
-	if (repl_receiver_receive(f,
-		&(struct bk_hub_response){.result = bk_buf_content(&out)}))
-		repl_receiver_free(f);
-	ok(is_refused, "level 3 is refused");
-	bk_buf_fini(&out);
-	world_end(&w);
-}
-
 /* The local region sends. */
 
 static int
@@ -238,7 +205,6 @@ main(void)
 		&why) != 0)
 		abort();
 	test_receiver();
-	test_old_source();
 	test_deletion();
 	test_follow("this log may continue", 0, 0xa, BK_HUB_OK);
 	test_follow("beyond the end of the log is refused", 100, 0xa,

@@ -76,8 +76,6 @@ struct run {
 	 * replication requests. */
 	bool is_restored;
 	unsigned refused;
-	unsigned
-	    old_sources; /* how often the receiver refused the source's level */
 };
 
 static struct rig *
@@ -106,8 +104,6 @@ on_ended(void *arg, enum bk_hub_code code, const char *why)
 	run->receiver = NULL;
 	if (run->is_restored && strstr(why, "restored") != NULL)
 		run->refused++;
-	else if (strcmp(why, LINK_OLD_HUB) == 0)
-		run->old_sources++;
 	else if (code == BK_HUB_UNEXPECTED)
 		sim_fail(run->cluster, "refused: %s", why);
 }
@@ -595,54 +591,6 @@ test_partial_batch(void)
 	finish(run);
 }
 
-/* Connect, and let the source accept with this feature level. */
-static void
-link_up_at(struct run *run, uint32_t level)
-{
-	struct bk_buf result = {0};
-	struct region_msg accept;
-	struct rig_frame *f;
-
-	link_up(run);
-	while (bk_buf_len(&run->up) > 0)
-		pass_requests(run);
-	if ((f = rig_next(run->far)) == NULL ||
-	    region_msg_decode(f->r.result, &accept) != BK_OK)
-		abort();
-	accept.features = level;
-	if (region_msg_put(&accept, &result) == -1)
-		abort();
-	f->r.result = bk_buf_content(&result);
-	(void)repl_receiver_receive(run->receiver, &f->r);
-	bk_buf_fini(&result);
-	free(f);
-}
-
-static void
-test_source_levels(void)
-{
-	struct run *run = begin(1, false);
-	const struct remote *source = LIST_FIRST(&run->here.remotes.all);
-
-	tap_case(
-	    "a source whose level is too low is refused until its upgrade");
-	subscribe_here(run, 0);
-	publish_and_rest(run, 3, BK_SECOND);
-	for (uint32_t level = 0; level < 4; level++) {
-		cut(run);
-		link_up_at(run, level);
-		is_int(run->old_sources, level + 1, "level %u is refused",
-		    level);
-		publish_there(run, 0, true);
-	}
-	cut(run);
-	link_up_at(run, 4);
-	rest(run, 5 * BK_SECOND);
-	is_int((int64_t)source->received, 7,
-	    "level 4 brings all that was missed");
-	finish(run);
-}
-
 static void
 test_same_instance(void)
 {
@@ -673,7 +621,6 @@ main(int argc, char **argv)
 	}
 	test_same_instance();
 	test_partial_batch();
-	test_source_levels();
 	test_restore(true, BK_SECOND);
 	test_restore(false, BK_SECOND);
 	test_restore(false, 150 * BK_MS);
