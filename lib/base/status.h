@@ -10,7 +10,14 @@
 #ifndef BK_STATUS_H
 #define BK_STATUS_H
 
-enum bk_status {
+/* This header is installed, so it must also compile as C before C23, and as C++. */
+#if defined(__STDC_VERSION__) && __STDC_VERSION__ >= 202311L
+#define BK_NODISCARD [[nodiscard]]
+#else
+#define BK_NODISCARD
+#endif
+
+enum BK_NODISCARD bk_status {
 	BK_OK = 0,
 
 	/* Result codes of the bookie protocol. */
