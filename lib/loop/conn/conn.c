@@ -5,70 +5,24 @@
  * collected during the iteration and written at its end (outq.c). What the
  * kernel does not accept stays queued until the socket is writable.
  *
- * Every connection ends through terminate(). In a graceful close, the
+ * Every connection ends through bk_conn_terminate(). In a graceful close, the
  * connection discards further input, flushes its output, sends FIN and waits
  * briefly for the peer's FIN. Closing with unread input would reset the
  * connection and destroy responses in transit. After a failed write, the frames
  * that the peer had already sent are still delivered.
  */
-#include "loop/conn/conn.h"
-
-#include "loop/conn/inq.h"
-#include "loop/conn/outq.h"
+#include "loop/conn/conn_impl.h"
 #include "loop/conn/proto_detect.h"
-#include "loop/conn/secure.h"
-#include "loop/core/addr.h"
-#include "loop/core/stall_timer.h"
-#include "loop/core/tcp_info.h"
 
 #include <errno.h>
-#include <linux/sockios.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 /* Write timeout during a graceful close, if none is configured. */
 #define FLUSH_TIMEOUT (10 * BK_SECOND)
 #define LINGER (1 * BK_SECOND)
-#define HANDSHAKE_TIMEOUT (10 * BK_SECOND)
-
-enum state { OPEN, LINGERING, CLOSED };
-
-struct bk_conn {
-	struct bk_loop *loop;
-	const struct bk_conn_config *config;
-	const struct bk_conn_events *events;
-	void *arg;
-	struct bk_fd *watch;
-	int fd;
-	enum state state;
-	bool paused;
-	/* True during a graceful close, which discards input and flushes
-	 * output. */
-	bool finishing;
-	bool eof;
-	bool write_blocked; /* The socket's send buffer is full. */
-	bool was_full;
-	bool flush_scheduled;
-	enum bk_conn_end why; /* The reason to report after a graceful close. */
-	const char *what;
-	struct bk_inq in;
-	struct bk_outq out;
-	size_t burst;             /* See bk_conn_limit_bursts(). */
-	struct bk_secure *secure; /* NULL if the connection is not encrypted. */
-	const struct bk_security *how;
-	struct bk_trust_watch peers;
-	uint64_t reloads; /* bk_trust_reloads() when the connection began. */
-	struct bk_timer *handshake;
-	uint64_t written; /* Total bytes written to the socket. */
-	uint64_t framed;  /* Total bytes of the frames that were delivered. */
-	int64_t input_at, frame_at; /* See struct bk_conn_progress. */
-	struct bk_stall_timer frame_stall;
-	struct bk_stall_timer write_stall;
-};
 
 static void on_iteration_end(void *arg);
 
@@ -95,10 +49,8 @@ release_resources(struct bk_conn *c)
 	c->state = CLOSED;
 }
 
-/* Return whether this is a client's connection that was made with other key,
- * peers or TLS files than are now on disk. */
-static bool
-is_outdated(const struct bk_conn *c)
+bool
+bk_conn_is_outdated(const struct bk_conn *c)
 {
 	if (c->how == NULL || c->how->accepts)
 		return (false);
@@ -106,15 +58,13 @@ is_outdated(const struct bk_conn *c)
 	return (bk_trust_reloads(c->how->trust) != c->reloads);
 }
 
-/* Close the socket and call the owner's end() callback. The callback may free
- * c, so the caller must not use c afterwards. */
-static void
-terminate(struct bk_conn *c, enum bk_conn_end why, const char *what)
+void
+bk_conn_terminate(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
 	int saved = errno;
 
 	release_resources(c);
-	if (why == BK_CONN_REFUSED && is_outdated(c))
+	if (why == BK_CONN_REFUSED && bk_conn_is_outdated(c))
 		why = BK_CONN_OUTDATED;
 	errno = saved;
 	if (c->events->end != NULL)
@@ -125,17 +75,7 @@ static void
 terminate_errno(struct bk_conn *c, int error)
 {
 	errno = error;
-	terminate(c, BK_CONN_ERROR, strerror(error));
-}
-
-/* Return the number of input bytes buffered, including those in the encryption
- * layer. */
-
-static size_t
-buffered(const struct bk_conn *c)
-{
-	return (bk_buf_len(&c->in.buffered) +
-	    (c->secure != NULL ? bk_secure_buffered(c->secure) : 0));
+	bk_conn_terminate(c, BK_CONN_ERROR, strerror(error));
 }
 
 static size_t
@@ -144,13 +84,6 @@ left_to_write(const struct bk_conn *c)
 	if (c->secure != NULL && !bk_secure_can_send(c->secure))
 		return (bk_secure_unsent(c->secure));
 	return (bk_conn_queued(c));
-}
-
-static void
-before_write(struct bk_conn *c)
-{
-	if (c->events->before_write != NULL)
-		c->events->before_write(c->arg);
 }
 
 static ssize_t
@@ -176,34 +109,6 @@ frame_mark(const struct bk_conn *c)
 	return (c->in.frames << 32 | buffered(c) / BK_CONN_STEP);
 }
 
-/* Return the bytes in one of the socket's queues: SIOCINQ or SIOCOUTQ. */
-static size_t
-in_socket(const struct bk_conn *c, uint16_t queue)
-{
-	int bytes;
-
-	return (ioctl(c->fd, queue, &bytes) == 0 ? (size_t)bytes : 0);
-}
-
-struct bk_conn_progress
-bk_conn_progress(const struct bk_conn *c)
-{
-	/* A Unix socket includes its own overhead in this figure. */
-	size_t unacknowledged = in_socket(c, SIOCOUTQ);
-
-	return ((struct bk_conn_progress){
-	    .received = c->framed + buffered(c),
-	    /* The peer is not to blame for input that this process has not read. */
-	    .input_at =
-		in_socket(c, SIOCINQ) > 0 ? bk_clock_coarse() : c->input_at,
-	    .frame_at = c->frame_at,
-	    .delivered = c->written - MIN(unacknowledged, c->written),
-	    .undelivered = bk_conn_queued(c) + unacknowledged,
-	    .record_max =
-		c->secure != NULL ? bk_secure_record_max(c->secure) : 0,
-	});
-}
-
 /* On a slow link, a large socket buffer can take minutes to accept another write.
  * The timer therefore watches what leaves that buffer. */
 static void
@@ -223,7 +128,7 @@ on_frame_timeout(void *arg)
 	if (buffered(c) == 0 || c->paused)
 		return;
 	if (c->frame_stall.mark == frame_mark(c))
-		terminate(c, BK_CONN_STALLED,
+		bk_conn_terminate(c, BK_CONN_STALLED,
 		    "timed out waiting for the rest of a frame");
 	else
 		bk_stall_timer_start(&c->frame_stall, frame_mark(c));
@@ -236,11 +141,11 @@ on_write_timeout(void *arg)
 
 	c->write_stall.running = false;
 	if (c->state == LINGERING)
-		terminate(c, c->why, c->what);
+		bk_conn_terminate(c, c->why, c->what);
 	else if (left_to_write(c) == 0)
 		return;
 	else if (c->write_stall.mark == bk_conn_progress(c).delivered)
-		terminate(c, BK_CONN_STALLED,
+		bk_conn_terminate(c, BK_CONN_STALLED,
 		    "timed out waiting for the peer to read its data");
 	else
 		start_write_timer(c);
@@ -289,7 +194,7 @@ flushed(struct bk_conn *c)
 	if (c->secure != NULL)
 		bk_secure_shutdown(c->secure, c->fd);
 	if (c->eof || shutdown(c->fd, SHUT_WR) == -1) {
-		terminate(c, c->why, c->what);
+		bk_conn_terminate(c, c->why, c->what);
 		return;
 	}
 	c->state = LINGERING;
@@ -308,13 +213,13 @@ on_write_error(struct bk_conn *c, int error)
 	enum bk_inq_result t = BK_INQ_OK;
 
 	if (c->finishing && c->why == BK_CONN_EOF) {
-		terminate(c, c->why, c->what);
+		bk_conn_terminate(c, c->why, c->what);
 		return;
 	}
 	while (t == BK_INQ_OK && !c->paused && !c->finishing)
 		t = process_input(c, false);
 	if (t == BK_INQ_REFUSED)
-		terminate(c, BK_CONN_REFUSED, bk_secure_why(c->secure));
+		bk_conn_terminate(c, BK_CONN_REFUSED, bk_secure_why(c->secure));
 	else
 		terminate_errno(c, error);
 }
@@ -352,8 +257,8 @@ write_out(struct bk_conn *c)
 	}
 }
 
-static void
-begin_finish(struct bk_conn *c, enum bk_conn_end why, const char *what)
+void
+bk_conn_begin_finish(struct bk_conn *c, enum bk_conn_end why, const char *what)
 {
 	if (c->finishing || c->state == CLOSED)
 		return;
@@ -376,7 +281,7 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 
 	c->framed += sizeof(uint32_t) + len;
 	if (!c->events->frame(c->arg, payload, len))
-		begin_finish(c, BK_CONN_CLOSED, "closed");
+		bk_conn_begin_finish(c, BK_CONN_CLOSED, "closed");
 	return (!c->paused && !c->finishing);
 }
 
@@ -461,7 +366,7 @@ on_oversize(struct bk_conn *c)
 	if (owner_keeps_open(c, why, what))
 		bk_conn_pause(c, true);
 	else
-		terminate(c, why, what);
+		bk_conn_terminate(c, why, what);
 }
 
 static void
@@ -473,11 +378,11 @@ on_eof(struct bk_conn *c)
 
 	c->eof = true;
 	if (c->state == LINGERING)
-		terminate(c, c->why, c->what);
+		bk_conn_terminate(c, c->why, c->what);
 	else if (c->finishing || owner_keeps_open(c, BK_CONN_EOF, what))
 		watch(c);
 	else
-		begin_finish(c, BK_CONN_EOF, what);
+		bk_conn_begin_finish(c, BK_CONN_EOF, what);
 }
 
 /* Act on the result of reading. Returns false if input has ended, in which case
@@ -496,13 +401,14 @@ handle_input_result(struct bk_conn *c, enum bk_inq_result r)
 		on_oversize(c);
 		return (false);
 	case BK_INQ_REFUSED:
-		begin_finish(c, BK_CONN_REFUSED, bk_secure_why(c->secure));
+		bk_conn_begin_finish(c, BK_CONN_REFUSED,
+		    bk_secure_why(c->secure));
 		return (true);
 	case BK_INQ_FAILED:
 		break;
 	}
 	if (c->state == LINGERING)
-		terminate(c, c->why, c->what);
+		bk_conn_terminate(c, c->why, c->what);
 	else
 		terminate_errno(c, errno);
 	return (false);
@@ -595,76 +501,6 @@ bk_conn_free(struct bk_conn *c)
 	free(c);
 }
 
-static void
-on_handshake_timeout(void *arg)
-{
-	terminate(arg, BK_CONN_STALLED,
-	    "timed out waiting for the encryption handshake");
-}
-
-/* After a reload, disconnect a peer that is no longer allowed and discard its
- * queued output. */
-static void
-peers_changed(void *arg)
-{
-	struct bk_conn *c = arg;
-	const char *why = bk_secure_why_revoked(c->how, c->secure);
-
-	if (why == NULL)
-		return;
-	before_write(c);
-	bk_outq_fini(&c->out);
-	begin_finish(c, BK_CONN_REFUSED, why);
-}
-
-void
-bk_conn_secure(struct bk_conn *c, const struct bk_security *how)
-{
-	int r;
-
-	if (how->trust == NULL || bk_addr_is_unix(c->fd))
-		return;
-	c->how = how;
-	c->reloads = bk_trust_reloads(how->trust);
-	bk_trust_watch(how->trust, &c->peers, peers_changed, c);
-	r = bk_secure_new(how, &c->secure);
-	if (r == 0 && c->secure == NULL)
-		return;
-	c->handshake = bk_timer_new(c->loop, on_handshake_timeout, c);
-	if (r == -1 || c->handshake == NULL) {
-		/* Encryption could not be set up. Shut down both directions, so
-		 * that nothing is sent or received unencrypted. */
-		(void)shutdown(c->fd, SHUT_RDWR);
-		begin_finish(c, BK_CONN_ERROR, "out of memory");
-		return;
-	}
-	if (bk_secure_is_handshaking(c->secure))
-		bk_timer_set(c->handshake, HANDSHAKE_TIMEOUT);
-	bk_conn_flush(c);
-}
-
-bool
-bk_conn_end_if_outdated(struct bk_conn *c)
-{
-	if (!is_outdated(c))
-		return (false);
-	begin_finish(c, BK_CONN_OUTDATED,
-	    "reconnecting with the changed key, peers or TLS files");
-	return (true);
-}
-
-const uint8_t *
-bk_conn_peer_key(const struct bk_conn *c)
-{
-	return (c->secure != NULL ? bk_secure_peer(c->secure) : NULL);
-}
-
-const char *
-bk_conn_peer_name(const struct bk_conn *c)
-{
-	return (c->secure != NULL ? bk_secure_peer_name(c->secure) : NULL);
-}
-
 struct bk_buf *
 bk_conn_out(struct bk_conn *c)
 {
@@ -692,19 +528,6 @@ bk_conn_push(struct bk_conn *c)
 	bk_conn_flush(c);
 }
 
-size_t
-bk_conn_queued(const struct bk_conn *c)
-{
-	return (bk_outq_len(&c->out) +
-	    (c->secure != NULL ? bk_secure_unsent(c->secure) : 0));
-}
-
-size_t
-bk_conn_retained(const struct bk_conn *c)
-{
-	return (bk_outq_retained(&c->out));
-}
-
 int
 bk_conn_out_ref(struct bk_conn *c, struct bk_bytes body,
     void (*release)(void *arg), void *arg)
@@ -726,7 +549,7 @@ bk_conn_pause(struct bk_conn *c, bool pause)
 void
 bk_conn_finish(struct bk_conn *c)
 {
-	begin_finish(c, BK_CONN_CLOSED, "closed");
+	bk_conn_begin_finish(c, BK_CONN_CLOSED, "closed");
 }
 
 void
@@ -735,22 +558,6 @@ bk_conn_abort(struct bk_conn *c)
 	if (c->state != CLOSED)
 		(void)shutdown(c->fd, SHUT_RDWR);
 	bk_conn_finish(c);
-}
-
-int64_t
-bk_conn_silence(const struct bk_conn *c)
-{
-	struct tcp_info info;
-
-	return (bk_tcp_info(c->fd, &info) > 0 ?
-		info.tcpi_last_data_recv * BK_MS :
-		BK_FOREVER);
-}
-
-size_t
-bk_conn_unread(const struct bk_conn *c)
-{
-	return (buffered(c));
 }
 
 int

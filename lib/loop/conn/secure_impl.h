@@ -1,9 +1,13 @@
-/* secure_impl.h - the state that secure.c and secure_tls.c share. */
+/* secure_impl.h - the state that the files secure*.c share. */
 #ifndef BK_SECURE_IMPL_H
 #define BK_SECURE_IMPL_H
 
 #include "loop/conn/secure.h"
 
+#include <stdarg.h>
+#include <stdio.h>
+
+#define REVOKED "the peer's key is revoked"
 #define BK_SECURE_TLS_REVOKED \
 	"the reloaded TLS settings no longer accept this connection"
 
@@ -32,8 +36,39 @@ struct bk_secure {
 
 /* Refuse the peer, and save the message for bk_secure_why(). Returns false,
  * which stops the delivery of frames. */
-bool bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] static inline bool
+bk_secure_refuse(struct bk_secure *s, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(s->why, sizeof(s->why), fmt, ap);
+	va_end(ap);
+	s->stage = REFUSED;
+	return (false);
+}
+
+/* The functions below are in secure_policy.c. */
+
+/* Return whether a connection may need the encryption layer. A server without a
+ * key file, a peers file or a certificate does not, because it accepts every
+ * client without encryption. */
+bool bk_secure_may_encrypt(const struct bk_security *how);
+/* Return whether a server accepts this client without encryption. */
+bool bk_secure_may_be_plain(const struct bk_security *how);
+/* Return whether the peer, which has proved its key or certificate, is allowed. */
+bool bk_secure_is_trusted(const struct bk_secure *s);
+/* Warn once if a client connects unencrypted to a server for which the peers
+ * file appears to ask for encryption. */
+void bk_secure_warn_of_near_miss(const struct bk_security *how);
+
+/* The functions below are in secure_handshake.c. */
+
+/* Prepare the handshake. A client also queues its first message. Returns 0, or
+ * -1 when out of memory. */
+int bk_secure_start(struct bk_secure *s);
+/* Like bk_secure_read(), for the frames that arrive before the handshake is complete. */
+enum bk_inq_result bk_secure_read_handshake(struct bk_secure *s, int fd);
 
 /* The functions below are in secure_tls.c. */
 
