@@ -12,7 +12,13 @@
  * - SHARD_OVER: writing the log or the shard's metadata has failed, and pending
  *   requests are refused.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/dispatch/shard_dispatch.h"
+#include "hub-relay/shard/jobs/shard_jobs.h"
+#include "hub-relay/shard/recovery/shard_recovery.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
+#include "hub-relay/shard/topics/shard_topics.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 
 #include "hub-relay/persistence/packed_entry.h"
 

@@ -3,6 +3,9 @@
  * ends, or when a topic's oldest message id has been found in the log.
  */
 #include "hub-relay/shard/deferred_impl.h"
+#include "hub-relay/shard/dispatch/shard_dispatch.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include <assert.h>
 

@@ -11,7 +11,9 @@
  * at or after the requested time.
  */
 #include "hub-relay/index/lookup.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/dispatch/shard_dispatch.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include <stdlib.h>
 

@@ -7,6 +7,7 @@
 #include "hub-relay/shard/steer_impl.h"
 
 #include "hub-relay/index/lookup.h"
+#include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/sharing/sharing.h"
 
 #include <inttypes.h>

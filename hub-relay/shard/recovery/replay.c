@@ -6,7 +6,9 @@
  * yet stored when the snapshot was taken. The snapshot already reflects their
  * records, so only their messages are used, to complete the index.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/recovery/shard_recovery.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include "base/array.h"
 #include "base/log/log.h"

@@ -8,7 +8,7 @@
  */
 #include "base/os/clock.h"
 #include "client/clock/age_clock.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/sharing/sharing.h"
 
 #include <stdlib.h>

@@ -16,6 +16,7 @@
  *   subscriber can therefore be restarted without delay.
  */
 #include "hub-relay/shard/deferred_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include "wire/hedwig/hedwig_consumer.h"
 

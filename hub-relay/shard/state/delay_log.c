@@ -1,5 +1,5 @@
 /* delay_log.c - logs and replays delayed messages and their cancellation. */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include "base/array.h"
 #include "hub-relay/core/key_id.h"

@@ -4,7 +4,7 @@
  * A shard is stalled if the bookies do not respond. It is read-only if too few
  * bookies are writable, usually because their disks are full.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include <sys/param.h>
 

@@ -7,7 +7,7 @@
  * limits redelivery after a crash. While the shard is read-only, changed
  * positions stay marked dirty and exist only in memory.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include "base/array.h"
 #include "base/ring.h"

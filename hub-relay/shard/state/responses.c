@@ -6,7 +6,7 @@
  * wait for. Each takes 32 bytes. A response that carries more than a message id
  * is encoded immediately into a separate buffer.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include "base/ring.h"
 

@@ -9,7 +9,7 @@
  * Each owner keeps the statement current. No request waits for that write, because
  * subscribing must work while the metadata store is unreachable.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #define GRACE_TIME (10 * BK_SECOND)
 

@@ -4,7 +4,10 @@
  * subscription that the request names. With BK_SUB_PREDICT, the response is instead the
  * refusal that a message would get.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/recovery/shard_recovery.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 /* Return true if a message published to the topic would be kept. That requires a
  * subscription from this region with neither a filter nor a backlog limit (message

@@ -12,7 +12,8 @@
  */
 #include "daemon/conn/missing_rights.h"
 #include "hub-relay/delivery/filter.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
 
 #include <string.h>
 

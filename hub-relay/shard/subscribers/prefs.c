@@ -4,7 +4,7 @@
  * Each given preference replaces the stored value. Options are merged key by
  * key, except that a request that names a filter replaces all stored options.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
 
 /* The smallest delivery window (limit on unconsumed messages) for Apache's
  * client. That client sends a CONSUME only for every fifth message, so a

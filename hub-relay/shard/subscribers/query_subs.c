@@ -13,7 +13,8 @@
  * stored patterns, so they are listed only once, before the first topic.
  */
 #include "hub-relay/index/lookup.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,8 @@
  * remote_loss.c - tells subscribers that messages of a remote region were lost. A
  * subscription without a consumer gets a mark, which its next consumer clears.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
 
 static bool
 set_mark(struct shard *s, uint32_t topic, struct sub *sub, bool value)

@@ -8,7 +8,8 @@
  * the response does not wait for the log. The client sends an ordinary
  * SUBSCRIBE for every other topic.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
 
 #include "wire/hedwig/hedwig_resume.h"
 

@@ -1,5 +1,5 @@
 /* workers.c - decides whether a worker may join a shared subscription. */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/subscribers/shard_subscribers.h"
 
 bool
 is_worker_request(const struct bk_hub_request *r)

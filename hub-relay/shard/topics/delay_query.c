@@ -1,5 +1,5 @@
 /* delay_query.c - serves the requests that list and cancel delayed messages. */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include "hub-relay/delays/fetch.h"
 #include "wire/hedwig/hedwig_delay.h"

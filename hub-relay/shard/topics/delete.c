@@ -17,7 +17,8 @@
  */
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include <stdlib.h>
 

@@ -11,7 +11,7 @@
  * BK_MATCH_SHARED. Any further client waits, and is given no topics. A "live"
  * watcher (BK_MATCH_LIVE) has no stored pattern, and never waits.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 
 #include "base/array.h"
 

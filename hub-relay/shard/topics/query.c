@@ -3,7 +3,8 @@
  * topics and set a retention policy. These requests are extensions to Hedwig's
  * protocol.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include <string.h>
 

@@ -1,5 +1,6 @@
 /* refusal.c - decides whether a topic refuses the messages of a PUBLISH request. */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include "hub-relay/core/remote.h"
 #include "wire/hedwig/hedwig_consumer.h"

@@ -12,7 +12,9 @@
  * therefore starts at the first entry that was stored after the snapshot was
  * taken.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 
 #include "hub-relay/delays/codec.h"
 

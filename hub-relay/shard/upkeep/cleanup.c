@@ -19,7 +19,9 @@
  * crashes, the reclaimed messages are not redelivered, but they had been
  * consumed.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 
 #include "base/log/log.h"
 #include "hub-relay/core/remote.h"

@@ -5,7 +5,7 @@
  * If one cannot be read, its topic is suspended for a moment. The topic's delayed
  * messages thus keep their order, and those of other topics wait only until the read fails.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/topics/shard_topics.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"

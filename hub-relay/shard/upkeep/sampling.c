@@ -11,7 +11,7 @@
  * budget for these reads.
  */
 #include "hub-relay/index/lookup.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -16,7 +16,9 @@
  * could then receive a resent message twice. The same holds for the subscribers in
  * remote regions.
  */
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/topics/shard_topics.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 
 #include "hub-relay/core/remote.h"
 #include "hub-relay/persistence/copy_table.h"

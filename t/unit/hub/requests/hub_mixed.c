@@ -9,7 +9,8 @@
  */
 #include "base/os/clock.h"
 #include "hub-relay/persistence/claim.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 #include "hub-relay/sharing/sharing.h"
 #include "t/lib/fixtures/hub_model_check.h"
 #include "t/lib/stride.h"

@@ -4,7 +4,8 @@
  */
 #include "hub-relay/persistence/claim.h"
 #include "hub-relay/persistence/copy_table.h"
-#include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
+#include "hub-relay/shard/upkeep/shard_upkeep.h"
 #include "hub-relay/sharing/sharing.h"
 #include "t/lib/fixtures/hub_world.h"
 #include "wire/hedwig/hedwig_match.h"
