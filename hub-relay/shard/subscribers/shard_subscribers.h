@@ -45,6 +45,8 @@ bool limit_spread(const struct match_query *q);
 /* subscribe.c */
 enum search_need subscribe(struct shard *s, struct client *c,
     const struct bk_hub_request *r, const struct deferral *deferral);
+
+/* unsubscribe.c */
 void unsubscribe(struct shard *s, struct client *c,
     const struct bk_hub_request *r);
 void close_subscription(struct shard *s, struct client *c,

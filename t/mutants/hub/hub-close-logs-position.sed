@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/unsubscribe.c
 # A close writes the consume position to the shard's log.
 # test: t/unit/hub/requests/hub_durable.c
 # case: the acknowledgements before a close survive a crash

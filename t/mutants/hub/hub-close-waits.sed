@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/unsubscribe.c
 # A close is confirmed only after the consume position is stored.
 # test: t/unit/hub/requests/hub_durable.c
 # case: the response to a close waits for the sync

@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/subscribe_apply.c
 # Delivery starts only after the subscription is stored and confirmed.
 # test: t/unit/hub/requests/hub_durable.c
 # case: the response to a worker's subscription waits for the sync

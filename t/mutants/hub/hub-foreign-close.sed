@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/unsubscribe.c
 # A CLOSE does not end the delivery to another connection.
 # test: t/unit/hub/requests/hub_pairs.c
 # case: a CLOSE does not end the delivery to another connection

@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/unsubscribe.c
 # A read-only shard does not confirm a close whose position it cannot store.
 # test: t/unit/hub/log/hub_full.c
 # case: a read-only shard delivers its backlog and refuses writes

@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/subscribe_apply.c
 # Opening an existing subscription does not change whether it is sealed.
 # test: t/unit/hub/requests/hub_mixed.c
 # case: a shard matches its model while all features are mixed

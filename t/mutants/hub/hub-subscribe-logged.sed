@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/subscribe_apply.c
 # A new subscription is written to the shard's log.
 # test: t/unit/hub/requests/hub_durable.c
 # case: the acknowledgements before a flush survive a crash

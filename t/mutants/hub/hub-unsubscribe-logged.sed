@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/unsubscribe.c
 # An unsubscription is written to the shard's log.
 # test: t/unit/hub/requests/hub_durable.c
 # case: an unsubscription survives a crash

@@ -1,4 +1,4 @@
-# hub-relay/shard/subscribers/subscribe.c
+# hub-relay/shard/subscribers/unsubscribe.c
 # An unsubscription is confirmed only after it is stored.
 # test: t/unit/hub/requests/hub_durable.c
 # case: the response to an unsubscription waits for the sync
