@@ -1,11 +1,11 @@
 /* time_syntax.c - parses the built-in time formats, independently of the locale. */
 #include "format/time/time_syntax.h"
 
+#include <limits.h>
 #include <string.h>
 #include <sys/param.h>
 
 #define UNICODE_MINUS "\xe2\x88\x92"
-#define SEPARATORS "T :_-t\t"
 #define UNIX_DIGITS 10
 #define OFFSET_HOURS_MAX 14
 
@@ -17,7 +17,10 @@
  *   y  an optional year and a space       G  the optional tag of Gin
  *   n  a month of one or two digits       C  a year from 1970 to 2099
  *   S  like T, or ", " or " - "           z  a year of two digits
- *   #  the label in MySQL's slow log
+ *   #  the label in MySQL's slow log      U  the ten digits of a Unix time
+ *
+ * A pattern ends with "H:M" or begins with eight digits, except that of Log4j2. That format and
+ * Unix time have parsers of their own, so their patterns serve only time_prefilter.c.
  */
 static const struct {
 	const char *name, *pattern;
@@ -38,8 +41,8 @@ static const struct {
     [BK_SYNTAX_MARIADB] = {"MariaDB slow log", "#zmd H:M"},
     [BK_SYNTAX_GLOG] = {"glog", "LYmd H:M"},
     [BK_SYNTAX_KLOG] = {"klog", "Lmd H:M"},
-    [BK_SYNTAX_LOG4J] = {"Log4j2 instant", NULL},
-    [BK_SYNTAX_UNIX] = {"Unix time", NULL},
+    [BK_SYNTAX_LOG4J] = {"Log4j2 instant", "{"},
+    [BK_SYNTAX_UNIX] = {"Unix time", "U"},
     [BK_SYNTAX_CUSTOM] = {"custom", NULL},
 };
 
@@ -165,9 +168,9 @@ take_element(struct scanner *s, char element, struct bk_written_time *t)
 		return (take_text(s, "# Time: "));
 	case 'S':
 		return (take_text(s, ", ") || take_text(s, " - ") ||
-		    take_any(s, SEPARATORS));
+		    take_any(s, BK_TIME_SEPARATORS));
 	case 'T':
-		return (take_any(s, SEPARATORS));
+		return (take_any(s, BK_TIME_SEPARATORS));
 	case 'G':
 		(void)take_text(s, "GIN] ");
 		return (true);
@@ -180,6 +183,33 @@ take_element(struct scanner *s, char element, struct bk_written_time *t)
 	default:
 		return (take(s, element));
 	}
+}
+
+const char *
+bk_time_element_shapes(char element)
+{
+	static const char *const shapes[CHAR_MAX + 1] = {['Y'] = "9999",
+	    ['y'] = "|9999 ",
+	    ['C'] = "9999",
+	    ['z'] = "99",
+	    ['n'] = "9|99",
+	    ['m'] = "99",
+	    ['b'] = "Aaa",
+	    ['a'] = "Aaa",
+	    ['d'] = "99",
+	    ['e'] = "9|99| 9| 99",
+	    ['H'] = "9|99| 9| 99",
+	    ['M'] = "99",
+	    ['#'] = "# Time: ",
+	    ['S'] = ", | - |*",
+	    ['T'] = "*",
+	    ['G'] = "|GIN] ",
+	    ['L'] = "A",
+	    ['-'] = "*",
+	    ['_'] = "*",
+	    ['U'] = "9999999999"};
+
+	return (shapes[(uint8_t)element]);
 }
 
 static bool
@@ -559,32 +589,6 @@ take_instant(struct scanner *s, struct bk_written_time *t)
 	return (true);
 }
 
-#define BIT(name) (1U << BK_SYNTAX_##name)
-
-unsigned
-bk_time_possible_syntaxes(struct bk_bytes text)
-{
-	struct scanner s = {text.data, text.data + text.len};
-	int digits = 0;
-
-	while (digits <= 4 && bk_time_is_digit(peek(&s, digits)))
-		digits++;
-	if (digits > 4)
-		return (BIT(ISO_BASIC) | BIT(UNIX));
-	if (digits == 4)
-		return (BIT(ISO) | BIT(SLASHES) | BIT(YEAR_FIRST) | BIT(GIN));
-	if (digits > 0)
-		return (peek(&s, digits) == '.' ? BIT(DOTTED) :
-						  BIT(ACCESS) | BIT(DAY_FIRST));
-	if (peek(&s, 0) == '#')
-		return (BIT(MYSQL) | BIT(MARIADB));
-	if (peek(&s, 0) == '{')
-		return (BIT(LOG4J));
-	if (bk_time_is_digit(peek(&s, 1)))
-		return (BIT(GLOG) | BIT(KLOG));
-	return (BIT(SYSLOG) | BIT(CTIME) | BIT(JAVA) | BIT(GIN));
-}
-
 bool
 bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
     struct bk_time_context *c, struct bk_written_time *t)
@@ -637,4 +641,10 @@ const char *
 bk_time_syntax_name(enum bk_time_syntax syntax)
 {
 	return (syntaxes[syntax].name);
+}
+
+const char *
+bk_time_pattern(enum bk_time_syntax syntax)
+{
+	return (syntaxes[syntax].pattern);
 }

@@ -6,6 +6,8 @@
 #include "format/time/repeated_hour.h"
 
 #define BK_ZONE_SIZE 35
+/* The bytes that may separate a date from its time of day. */
+#define BK_TIME_SEPARATORS "T :_-t\t"
 /* Times that differ by no more than this are only slightly out of order. */
 #define BK_TIME_SLACK_MS 60000
 
@@ -92,8 +94,6 @@ struct bk_time_context {
 	const char *input_name; /* The name for warnings, or NULL. */
 };
 
-/* Return the built-in syntaxes that the first bytes of `text` allow, as bits 1 << syntax. */
-unsigned bk_time_possible_syntaxes(struct bk_bytes text);
 /* Parse the time at the start of `text`. `syntax` is not BK_SYNTAX_CUSTOM. */
 bool bk_time_parse(enum bk_time_syntax syntax, struct bk_bytes text,
     struct bk_time_context *c, struct bk_written_time *t);
@@ -103,6 +103,12 @@ void bk_time_parse_suffix(struct bk_bytes text, bool allows_pm,
 /* Apply the zone with which `text` is known to begin, and return its length. */
 size_t bk_time_parse_zone(struct bk_bytes text, struct bk_written_time *t);
 const char *bk_time_syntax_name(enum bk_time_syntax syntax);
+/* Return the elements of a built-in syntax, one in each byte. */
+const char *bk_time_pattern(enum bk_time_syntax syntax);
+/* Return the shapes that an element's text may have, separated by '|', or NULL if the element
+ * stands for itself. In a shape, a digit stands for any digit, a letter for any letter of its
+ * case, and '*' for a separator or a dot. */
+const char *bk_time_element_shapes(char element);
 
 /* Like bk_time_parse(), with a format for strptime() in which %f is a fraction. */
 bool bk_time_parse_custom(const char *format, struct bk_bytes text,
