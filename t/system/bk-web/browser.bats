@@ -5,6 +5,7 @@
 
 # shellcheck disable=SC2154 # variables of common.bash
 load ../../lib/shell/common
+load ../../lib/shell/web-server
 
 setup() {
 	enter_own_folder
@@ -13,8 +14,7 @@ setup() {
 	start_bookie b1
 	mkdir -p "$XDG_CONFIG_HOME/bk"
 	printf '%s 1\n' ensemble write-quorum ack-quorum >"$XDG_CONFIG_HOME/bk/config"
-	start web bk-web
-	wait_until 60 grep -q token= web.out
+	start_web bk-web
 }
 
 browse() {
@@ -39,6 +39,11 @@ browse() {
 # bats test_tags=extra
 @test "older entries load without a gap or a repeat, despite unsorted and equal times" {
 	browse paging
+}
+
+# bats test_tags=extra
+@test "the chart and the list agree in the hour that a change of the clocks repeats" {
+	browse repeatedHour
 }
 
 # bats test_tags=extra

@@ -81,6 +81,8 @@ async function incident() {
   await user.sees("#chart h2", "252 matches");
   await page.locator("#top").getByRole("button", { name: "Exclude path=/pay" }).click();
   await user.sees("#chart h2", "132 matches");
+  await page.locator("#top").getByRole("button", { name: "Close" }).click();
+  await page.locator("#stats").getByRole("button", { name: "Close" }).click();
   await user.type("Words", "Db.query");
   await user.sees("summary .text >> nth=0", /=f119 pool exhausted … Db.query\(Db.java:7\)/);
   assert.equal(await user.text("#notices"), "");
@@ -227,6 +229,28 @@ async function paging() {
   await eventually(user.entries, linesOf(shell("bk-read --merge --find keep sorted short")).reverse().slice(0, 100));
 }
 
+async function repeatedHour() {
+  add("app", ["2026-10-25T00:30:00Z summer", "2026-10-25T01:30:00Z winter"], "--line-time");
+  const user = await arrive("since=2026-10-25+01:00&until=2026-10-25+04:00");
+  await user.sees("summary time", Array(2).fill("2026-10-25 02:30:00.000"));
+  await user.sees("#chart .times", /02:00.*02:.*03:/);
+  await user.drag(0.51, 0.74);
+  await user.sees("summary .text", /^\S+ winter$/);
+  await user.sees("#chart h2", "1 match");
+  assert.match(await user.repeat("#list"), /^\S+ winter\n$/);
+}
+
+/** manual.bats runs this case, with the manual's configuration of nginx. */
+async function behindProxy() {
+  const user = await User.arrive(browser, address, { ignoreHTTPSErrors: true, httpCredentials: { username: "ann", password: "secret" } });
+  await user.type("Words", "7f3a");
+  await user.sees("summary .text", ["request 7f3a"]);
+  await user.click("Live");
+  add("app", ["response 7f3a"]);
+  await user.sees("summary .text", ["response 7f3a", "request 7f3a"]);
+  assert.ok(user.page.url().startsWith(`${address}#`));
+}
+
 async function failures() {
   const user = await arrive();
   const { page } = user;
@@ -326,7 +350,7 @@ async function load() {
 }
 
 try {
-  await { incident, keyboard, hostileText, paging, failures, load }[name]();
+  await { incident, keyboard, hostileText, paging, repeatedHour, behindProxy, failures, load }[name]();
 } finally {
   await browser.close();
   assert.deepEqual(User.faults, []);

@@ -72,6 +72,7 @@ serves_through_nginx() {
 
 @test "nginx adds TLS and logins below a path, streams a follower and ends it" {
 	serves_through_nginx /bk/
+	node "$BATS_TEST_DIRNAME/browser.mjs" behindProxy "${site/logs.test/127.0.0.1}"
 }
 
 @test "the same configuration of nginx works at the root" {
