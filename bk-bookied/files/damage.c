@@ -2,6 +2,7 @@
 #include "bk-bookied/files/damage.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -46,19 +47,11 @@ damage_free(struct damage *d)
 static size_t
 lock_at(struct damage *d, uint32_t log, uint32_t offset)
 {
-	size_t low = 0;
-
 	(void)pthread_mutex_lock(&d->lock);
-	for (size_t high = d->n; low < high;) {
-		size_t middle = low + (high - low) / 2;
-		const struct index_entry *x = &d->places[middle].extent;
-
-		if (x->log < log || (x->log == log && x->offset < offset))
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, d->n,
+	    d->places[i].extent.log < log ||
+		(d->places[i].extent.log == log &&
+		    d->places[i].extent.offset < offset)));
 }
 
 static bool

@@ -5,6 +5,7 @@
 #include "bk-bookied/files/index.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "bk-bookied/files/bloom.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/files/index_impl.h"
@@ -351,20 +352,12 @@ index_damage_add(struct index_damage *range, bool *is_set, int64_t low,
 static ssize_t
 page_for(const struct index *ix, int64_t ledger_id, int64_t entry_id)
 {
-	size_t low = 0, high = ix->npage_keys;
-	const struct page_key *f;
-	size_t middle;
+	const struct page_key *keys = ix->page_keys;
+	size_t next = BK_LOWER_BOUND(i, 0, ix->npage_keys,
+	    keys[i].ledger_id < ledger_id ||
+		(keys[i].ledger_id == ledger_id && keys[i].first <= entry_id));
 
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		f = &ix->page_keys[middle];
-		if (f->ledger_id < ledger_id ||
-		    (f->ledger_id == ledger_id && f->first <= entry_id))
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return ((ssize_t)low - 1);
+	return ((ssize_t)next - 1);
 }
 
 /* Append to `found` the page's index entries that match the ledger, the entry

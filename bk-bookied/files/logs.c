@@ -2,6 +2,7 @@
 #include "bk-bookied/files/logs.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
@@ -89,17 +90,7 @@ logs_free(struct logs *logs)
 static size_t
 lower_bound(const struct logs *logs, uint32_t number)
 {
-	size_t low = 0, high = logs->n;
-	size_t middle;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		if (logs->logs[middle]->number < number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, logs->n, logs->logs[i]->number < number));
 }
 
 static struct log *
@@ -273,17 +264,8 @@ logs_bytes(struct logs *logs)
 static size_t
 replaced_lower_bound(const struct logs *logs, uint32_t number)
 {
-	size_t low = 0, high = logs->nreplaced;
-	size_t middle;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		if (logs->replaced[middle] < number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (
+	    BK_LOWER_BOUND(i, 0, logs->nreplaced, logs->replaced[i] < number));
 }
 
 static bool

@@ -5,6 +5,7 @@
 #include "bk-bookied/table/spans.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "bk-bookied/io/hash.h"
 
 #include <stdlib.h>
@@ -76,17 +77,7 @@ spans_reserve(struct spans *t, int64_t ledger_id)
 static size_t
 search(const struct ledger_spans *l, int64_t entry_id)
 {
-	size_t low = 0, high = l->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (l->items[middle].last < entry_id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, l->n, l->items[i].last < entry_id));
 }
 
 void

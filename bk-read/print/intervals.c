@@ -1,6 +1,8 @@
 /* intervals.c - finds the boundaries of intervals, also where the UTC offset changes. */
 #include "bk-read/print/intervals.h"
 
+#include "base/lower_bound.h"
+
 #include <time.h>
 
 #define DAY (INT64_C(24) * 3600 * 1000)
@@ -51,15 +53,7 @@ find_change(int64_t low, int64_t high)
 {
 	int64_t offset = utc_offset(low);
 
-	while (high - low > 1) {
-		int64_t middle = low + (high - low) / 2;
-
-		if (utc_offset(middle) == offset)
-			low = middle;
-		else
-			high = middle;
-	}
-	return (high);
+	return (BK_LOWER_BOUND(t, low + 1, high, utc_offset(t) == offset));
 }
 
 int64_t

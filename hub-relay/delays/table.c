@@ -2,6 +2,7 @@
 #include "hub-relay/delays/table.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -178,17 +179,7 @@ delays_place(struct delays *t, uint64_t last, struct bk_shard_position pos)
 size_t
 delays_seek(const struct delays *t, uint64_t id)
 {
-	size_t low = 0, high = t->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (t->items[middle].id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, t->n, t->items[i].id < id));
 }
 
 struct delayed *

@@ -1,6 +1,8 @@
 /* segment.c - encodes and decodes the index record of one log segment. */
 #include "hub-relay/index/segment.h"
 
+#include "base/lower_bound.h"
+
 #define VERSION 1
 #define HEAD 28
 #define SLOT 8 /* bytes per table slot: a u32 topic and a u32 row offset */
@@ -73,17 +75,10 @@ segment_row_at(const struct segment *s, uint32_t i, struct segment_row *row)
 bool
 segment_find(const struct segment *s, uint32_t topic, struct segment_row *row)
 {
-	uint32_t low = 0, high = s->ntopics, mid;
+	uint32_t at = BK_LOWER_BOUND(i, 0, s->ntopics, topic_at(s, i) < topic);
 
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (topic_at(s, mid) < topic)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low < s->ntopics && topic_at(s, low) == topic &&
-	    segment_row_at(s, low, row));
+	return (at < s->ntopics && topic_at(s, at) == topic &&
+	    segment_row_at(s, at, row));
 }
 
 bool

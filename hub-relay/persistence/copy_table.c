@@ -4,6 +4,8 @@
  */
 #include "hub-relay/persistence/copy_table.h"
 
+#include "base/lower_bound.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -84,16 +86,8 @@ copy_table_decode(struct bk_bytes entry, struct copy_table *t)
 static size_t
 lower_bound(const struct copy_table *t, struct bk_shard_position pos)
 {
-	size_t low = 0, high = t->n, mid;
-
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (pos_compare(t->positions[mid], pos) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low);
+	return (
+	    BK_LOWER_BOUND(i, 0, t->n, pos_compare(t->positions[i], pos) < 0));
 }
 
 uint32_t

@@ -5,6 +5,7 @@
 #include "hub-relay/subscriptions/jobs.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -100,15 +101,9 @@ search(const struct job_list *l, size_t low, uint64_t id)
 		if (l->items[guess].id == id)
 			return (guess);
 	}
-	while (low < high && l->items[low].id < id) {
-		size_t middle = low + (high - low) / 2;
-
-		if (l->items[middle].id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	if (low < high && l->items[low].id >= id)
+		return (low);
+	return (BK_LOWER_BOUND(i, low, high, l->items[i].id < id));
 }
 
 static struct job *

@@ -5,6 +5,7 @@
 #include "hub-relay/subscriptions/retention.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 
 #include <float.h>
 #include <stdlib.h>
@@ -66,16 +67,7 @@ retention_free(struct retention *k)
 static size_t
 lower_bound(const struct retention *k, uint32_t topic)
 {
-	size_t low = 0, high = k->n, mid;
-
-	while (low < high) {
-		mid = (low + high) / 2;
-		if (k->items[mid].topic < topic)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, k->n, k->items[i].topic < topic));
 }
 
 static struct topic_marks *

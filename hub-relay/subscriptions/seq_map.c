@@ -5,6 +5,7 @@
  */
 #include "hub-relay/subscriptions/seq_map.h"
 
+#include "base/lower_bound.h"
 #include "hub-relay/subscriptions/producers.h"
 
 #include <stdlib.h>
@@ -63,16 +64,8 @@ is_outside_window(const struct seq_map *n, uint64_t number)
 static uint32_t
 older_index(const struct older_runs *o, uint64_t number)
 {
-	uint32_t low = o->start, high = o->end, middle;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		if (last_of(o->runs[middle]) < number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (
+	    BK_LOWER_BOUND(i, o->start, o->end, last_of(o->runs[i]) < number));
 }
 
 bool

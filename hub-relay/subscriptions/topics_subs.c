@@ -8,6 +8,8 @@
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include "base/lower_bound.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,19 +46,12 @@ static uint32_t
 index_of(const struct topics *t, uint32_t number, uint32_t name)
 {
 	const struct sub *subs = topics_subs(t, number);
-	uint32_t low = 0, high = t->items[number].nsubs, middle;
+	uint32_t n = t->items[number].nsubs;
 
 	/* Fast path: a newly interned name usually has the highest number. */
-	if (high > 0 && subs[high - 1].name < name)
-		return (high);
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		if (subs[middle].name < name)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	if (n > 0 && subs[n - 1].name < name)
+		return (n);
+	return (BK_LOWER_BOUND(i, 0, n, subs[i].name < name));
 }
 
 struct sub *

@@ -2,6 +2,7 @@
 #include "base/id_set.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,17 +19,7 @@ bk_id_set_fini(struct bk_id_set *s)
 static size_t
 search(const struct bk_id_set *s, uint64_t id)
 {
-	size_t low = 0, high = s->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (s->ranges[middle].last < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, s->n, s->ranges[i].last < id));
 }
 
 /* This function and the lookups accept every 64-bit value, as runs.c requires. */

@@ -14,6 +14,7 @@
 #include "bk-ledger/repair/copy/fragment_copy.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "base/os/clock.h"
 #include "env/log_ratelimit.h"
 #include "meta/ledger/all_ledgers.h"
@@ -250,17 +251,7 @@ is_switched_on(const struct refill *r)
 static size_t
 count_below(const struct refill *r, int64_t id)
 {
-	size_t low = 0, high = r->n;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (r->ids[middle] < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, r->n, r->ids[i] < id));
 }
 
 /* Visit the ledgers that need a slow bookie, newest first. A pass may replace r->ids

@@ -13,6 +13,7 @@
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "base/lower_bound.h"
 
 #include <assert.h>
 #include <bsd/string.h>
@@ -97,16 +98,7 @@ report_if_idle(struct bk_registry *r, enum bk_status status)
 static size_t
 lower_bound(const struct bk_registry *r, const char *id)
 {
-	size_t low = 0, high = r->n, mid;
-
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (strcmp(r->bookies[mid]->id, id) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, r->n, strcmp(r->bookies[i]->id, id) < 0));
 }
 
 static struct bookie *
@@ -263,20 +255,10 @@ flag_of(struct bookie *b, const struct list *l)
 static bool
 listed(const struct bk_meta_reply *reply, const char *id)
 {
-	size_t low = 0, high = reply->nchildren, mid;
-	int order;
+	size_t at = BK_LOWER_BOUND(i, 0, reply->nchildren,
+	    strcmp(reply->children[i], id) < 0);
 
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		order = strcmp(reply->children[mid], id);
-		if (order == 0)
-			return (true);
-		if (order < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (false);
+	return (at < reply->nchildren && strcmp(reply->children[at], id) == 0);
 }
 
 static void

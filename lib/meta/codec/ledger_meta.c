@@ -1,6 +1,7 @@
 /* ledger_meta.c - create, query and modify ledger metadata in memory. */
 #include "meta/codec/ledger_meta.h"
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "meta/codec/ledger_meta_codec.h"
 
 #include <assert.h>
@@ -182,18 +183,10 @@ bk_ledger_meta_enlarge(struct bk_ledger_meta *m, int n,
 size_t
 bk_ledger_meta_find_fragment(const struct bk_ledger_meta *m, int64_t entry)
 {
-	size_t low = 0, high = m->nfragments, mid;
+	size_t next = BK_LOWER_BOUND(i, 0, m->nfragments,
+	    m->fragments[i].first_entry <= entry);
 
-	/* Binary search. Fragments at indexes below `low` start at or before
-	 * the entry. Fragments at `high` and above start after the entry. */
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (m->fragments[mid].first_entry <= entry)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low > 0 ? low - 1 : 0);
+	return (next > 0 ? next - 1 : 0);
 }
 
 bool

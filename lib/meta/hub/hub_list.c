@@ -6,6 +6,7 @@
  * when no read is pending, so a burst of events causes one callback.
  */
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/children.h"
@@ -64,16 +65,7 @@ report_if_idle(struct bk_hub_list *l, enum bk_status status)
 static size_t
 lower_bound(const struct bk_hub_list *l, const char *id)
 {
-	size_t low = 0, high = l->n, mid;
-
-	while (low < high) {
-		mid = low + (high - low) / 2;
-		if (strcmp(l->hubs[mid]->id, id) < 0)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return (low);
+	return (BK_LOWER_BOUND(i, 0, l->n, strcmp(l->hubs[i]->id, id) < 0));
 }
 
 const struct bk_hub_info *

@@ -7,6 +7,7 @@
  */
 #include "client/core/add/add_pipeline.h"
 
+#include "base/lower_bound.h"
 #include "client/core/placement.h"
 
 #include <assert.h>
@@ -114,17 +115,10 @@ check_connection(struct bk_pipeline_member *m, const struct bk_response *resp)
 static int64_t
 find_unit(const struct bk_pipeline *p, int64_t entry_id)
 {
-	int64_t low = p->units.tail, high = p->units.end - 1;
+	int64_t next = BK_LOWER_BOUND(i, p->units.tail + 1, p->units.end,
+	    bk_pipeline_unit(p, i)->first <= entry_id);
 
-	while (low < high) {
-		int64_t middle = low + (high - low + 1) / 2;
-
-		if (bk_pipeline_unit(p, middle)->first <= entry_id)
-			low = middle;
-		else
-			high = middle - 1;
-	}
-	return (low);
+	return (next - 1);
 }
 
 static void
