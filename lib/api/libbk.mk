@@ -40,6 +40,8 @@ $(BUILD)/libbk.o $(BUILD)/libbk-shared.o: $(api_objects) $(private) lib/api/bk.m
 	$(call step,LINK) $(LD) -r --gc-sections --force-group-allocation $(zstd_legacy:%=--wrap=%) \
 	    $(public:%=-u %) -o $@.used $(filter-out $(isolation),$(api_objects)) $(private) \
 	    $(if $(filter %-shared.o,$@),$(embedded_archives),$(static_archives))
+	@! $(NM) --defined-only $@.used | grep -w bk_out_of_memory || \
+	    { echo "$@: libbk must not exit, so lib must not use xalloc.h" >&2; exit 1; }
 	@$(OBJCOPY) $(foreach s,$(redirected),--redefine-sym $s=bk_isolated_$s) $@.used
 	@$(LD) -r --force-group-allocation -T lib/api/isolation/prelink.ld -o $@ $@.used $(isolation) \
 	    $(zstd_legacy:%=--defsym=__wrap_%=bk_isolated_exit)
