@@ -5,11 +5,11 @@
 # against_commands DESCRIPTION [NAME VALUE]: both queries have this further option.
 against_commands() {
 	local option=${2:+,[\"$2\",\"$3\"]} part
-	cost_of entries 0 "$bin/bk-read" -J --fields -n 100 ${2:+"--$2=$3"} app
+	cost_of entries 0 "$bin/bk-read" -J -n 100 ${2:+"--$2=$3"} app
 	cost_of chart 0 "$bin/bk-read" -J --tally --every 1s ${2:+"--$2=$3"} app
 	local request=(-sf --noproxy '*' -H "Bk-Token: ${address#*=}" "${address%#*}read" -d)
 	cost_of web 0 curl --parallel --parallel-immediate --no-progress-meter \
-	    "${request[@]}" '{"logs":["app"],"options":[["fields"],["number","100"]'"$option]}" \
+	    "${request[@]}" '{"logs":["app"],"options":[["number","100"]'"$option]}" \
 	    -o "$dir/entries.web" --next \
 	    "${request[@]}" '{"logs":["app"],"options":[["tally"],["every","1s"]'"$option]}" \
 	    -o "$dir/chart.web"

@@ -33,8 +33,10 @@ finds_entry() {
 	finds_entry
 	run ! root 'runuser -u alice -- perl /mnt/client'
 	[[ $output = *'Permission denied'* ]]
-	prints 'bk-web bk-users,bk-web' \
-	    'ps -o user=,supgrp:40= "$(systemctl show -P MainPID bk-web)" | xargs'
+	root 'cat "/proc/$(systemctl show -P MainPID bk-web)/status"' >process
+	grep -w "^Groups:.*\s$(root 'getent group bk-users' | cut -d : -f 3)" process
+	run -1 grep -w "^Groups:.*\s$(root 'getent group bk-writers' | cut -d : -f 3)" process
+	run -1 grep -P "^Uid:\t(0|$(root 'id -u bk'))\t" process
 
 	root 'bk-server keys one; systemctl enable --now bk-server; bk-server wait
 	    bk-server restrict'
