@@ -350,11 +350,12 @@ spares_running_writer() {
 		{"a":"\"GET /?x\u0026password=****\u0026y","b":"\nBearer ******","c":"db:\/\/u:**@h"}
 		{"a":"\"GET /?password=***","b":"/?auth=Bearer%20**&amp;password=**"}
 		card=**************** or *******************, *************** or *****************.
+		**************** "card:\n****************\u003e***************" card%3D****************%26
 		1740787200 1740787200123 1740787200123456 1740787200123456789 20250301120000 0.4111111111111111
 		2025-03-01 12:00:00 2025030112000012 41111111-1111-1111-1111-411111111111 a4111111111111111
 		{"url":"http://host:8080","mail":"ann@example.org"} http://host:8080/a@b 4111 1111 1111 order 41111111111
 	END
-	cat - <(tail -n +7 expected) >access.log <<-'END'
+	cat - <(tail -n +8 expected) >access.log <<-'END'
 		"GET /healthz HTTP/1.1" 200
 		"GET /healthzone HTTP/1.1" 200 "Authorization: Bearer eyJ.a-b_c/=" 17
 		postgres://ann:p@s:s1@db:5432/shop redis://:abc@cache
@@ -363,6 +364,7 @@ spares_running_writer() {
 		{"a":"\"GET /?x\u0026password=a\\b\u0026y","b":"\nBearer ab\/cd","c":"db:\/\/u:pw@h"}
 		{"a":"\"GET /?password=a\"","b":"/?auth=Bearer%20ab&amp;password=cd"}
 		card=4111111111111111 or 5500-0000-0000-0004, 378282246310005 or 3782 822463 10005.
+		4111111111111111 "card:\n4111111111111111\u003e378282246310005" card%3D4111111111111111%26
 	END
 	follow
 	bk-read web | diff expected -
