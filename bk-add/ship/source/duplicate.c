@@ -1,9 +1,15 @@
 /* duplicate.c - decides whether a new file only repeats lines that another file has. */
 #include "bk-add/ship/source/source_impl.h"
 
+#include "base/os/clock.h"
+
+#include <stdlib.h>
+
 /* A new file is compared with this many of the newest generations. A compressed one is also
  * compared with those whose files have lost their names. */
 #define COMPARED_MAX 8
+/* A rotator that has not touched its copy for this long has finished its work. */
+#define COPY_PAUSE BK_SECOND
 
 bool
 candidate_is_copy_of_live(const struct scan *scan, const struct candidate *c)
@@ -225,6 +231,41 @@ is_repetition(const struct source *s, const struct generation *g,
 	    (is_complete || content_size(c->file) == content_size(g->file)));
 }
 
+/* Return whether the live generation `g` has begun with a truncation, and no earlier run has
+ * seen any of its lines. */
+static bool
+follows_truncation(const struct source *s, const struct generation *g)
+{
+	bool is_unseen = g->live && (g->fresh || g->was_empty);
+
+	if (!is_unseen || !s->after_downtime ||
+	    s->live.inode != s->horizon.inode)
+		return (false);
+	/* The file must have existed during an older generation, because inodes are reused. */
+	GENERATIONS_FOREACH(older, s)
+		if (older != g && !older->fresh &&
+		    older->p.mtime >= s->live.birth)
+			return (true);
+	return (false);
+}
+
+/* Return whether `c`, with which `g` starts, may instead precede another truncation. The
+ * application would then have repeated its lines. */
+static bool
+may_precede_truncation(const struct source *s, const struct generation *g,
+    const struct candidate *c)
+{
+	return (follows_truncation(s, g) &&
+	    c->file->info.mtime < g->file->info.mtime &&
+	    content_size(c->file) < g->file->info.size);
+}
+
+static bool
+may_be_in_progress(const struct candidate *c)
+{
+	return (llabs(bk_wall_ms() * BK_MS - c->file->info.ctime) < COPY_PAUSE);
+}
+
 /* Return whether `c` starts with the stored part of a rotated file that is being read, or
  * is named like the original of that file. The stored part may be a header, and the reader
  * prevents a comparison with the rest or a change of the file. */
@@ -279,6 +320,13 @@ compare(struct scan *scan, struct generation *g, struct candidate *c)
 		/* If the original is deleted, its copy shows how the other files are named. */
 		bool only_copy_has_name = g->fresh && !g->named && c->named;
 
+		if (may_precede_truncation(s, g, c)) {
+			c->may_repeat = !may_be_in_progress(c);
+			if (c->may_repeat)
+				return (COMPARISON_DISTINCT);
+			if (scan->may_retry)
+				return (COMPARISON_UNDECIDED);
+		}
 		if (only_copy_has_name)
 			g->shape = source_learn_shape(s, candidate_name(c));
 		return (COMPARISON_KNOWN);

@@ -123,6 +123,42 @@ was_copied_empty(const struct scan *scan)
 	return (false);
 }
 
+/* Return whether `c` is a rotated file that no truncation of the live file has followed. */
+static bool
+is_newer_than_live(const struct source *s, const struct candidate *c)
+{
+	return (candidate_is_spare(c) && c->file->info.mtime > s->live.mtime &&
+	    candidate_has_likely_name(s, c));
+}
+
+/* Return whether the unchanged live file has been copied again since the last position. A new
+ * position must move the horizon past the copies. Once the live file is emptied, they would
+ * otherwise look like generations with the same lines. */
+static bool
+was_copied_again(const struct scan *scan)
+{
+	const struct source *s = scan->s;
+	const struct generation *live = source_live_generation(s);
+	int64_t newest = 0;
+	bool has_earlier_copy = false;
+
+	if (live == NULL || !progress_has_stored(&live->p))
+		return (false);
+	CANDIDATES_FOREACH(c, scan)
+		if (file_is_young(s, &c->file->info) &&
+		    c->file->info.birth <= s->listed &&
+		    is_newer_than_live(s, c))
+			newest = MAX(newest, c->file->info.birth);
+	CANDIDATES_FOREACH(c, scan) {
+		if (has_earlier_copy || c->file->info.birth >= newest ||
+		    !is_newer_than_live(s, c))
+			continue;
+		has_earlier_copy = generation_matches(s, &live->p, c->file);
+		candidate_close(c);
+	}
+	return (has_earlier_copy);
+}
+
 /* Count the events anew. `same_file` is true if the path still leads to the listed file. */
 static void
 reset_arrivals(const struct scan *scan, bool same_file)
@@ -157,7 +193,7 @@ conclude(struct scan *scan)
 	if (same_file)
 		s->listed = MIN(directories_changed(s), s->blocked - 1);
 	reset_arrivals(scan, same_file);
-	s->modified |= was_copied_empty(scan);
+	s->modified |= was_copied_empty(scan) || was_copied_again(scan);
 	s->after_downtime = s->reported = s->witnessed = s->retired = false;
 	GENERATIONS_FOREACH(g, s) {
 		g->fresh = g->may_follow_unread = false;

@@ -56,7 +56,29 @@ repeat_job() {
 	repeat_job 1 1 0 create
 	is_quiet
 	repeat_job 1 1 0 copytruncate
-	[[ $output = *'lines may be repeated in the log: '*'app.log.1 begins like an older rotated file'* ]]
+	[[ $output = *'lines may be repeated in the log: '*'app.log.1 begins like another version'* ]]
+}
+
+# bats test_tags=quick
+@test "an archive with which the truncated file begins again is stored, with a warning" {
+	repeat_job 3 1 2 copytruncate
+	[[ $output = *'lines may be repeated in the log: '*'app.log.1 begins like another version'* ]]
+}
+
+@test "copies that a run has seen are not stored after the file is emptied or replaced" {
+	local total=0
+	for restart in 'truncate -s 0' rm; do
+		seq -f "$restart, line %g of the file" 300 >>"$file"
+		resume
+		for _ in 1 2 3; do
+			rotate copy
+			resume
+		done
+		$restart "$file"
+		echo "after $restart" >>"$file"
+		resume
+		[ "$(count log)" -eq $((total += 301)) ]
+	done
 }
 
 @test "copies of a job's output are stored once" {
