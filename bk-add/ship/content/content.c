@@ -1,9 +1,11 @@
 /* content.c - reads plain and compressed files through one interface. */
 #include "bk-add/ship/content/content_impl.h"
 
+#include "base/file/access_error.h"
 #include "format/split/file_magic.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,4 +168,24 @@ content_is_undecodable(struct content *c)
 	return (content_open(c) == 0 &&
 	    (c->encoding == ENCODING_UNSUPPORTED ||
 		(content_read(c, &byte, 1, 0) == -1 && errno == EBADMSG)));
+}
+
+const char *
+content_error(const char *path, int error)
+{
+	if (error == EINVAL)
+		return ("not a regular file");
+	if (error == EBADMSG)
+		return ("the compressed data is corrupt or incomplete");
+	return (bk_access_error(path, error));
+}
+
+void
+content_report_withheld(const struct content *c, enum bk_severity level,
+    int64_t len)
+{
+	bk_log(level,
+	    "%s: withholding the last line (%" PRId64 " bytes) until it has a "
+	    "newline or the file is rotated",
+	    c->path, len);
 }

@@ -5,6 +5,7 @@
 #ifndef ADD_CONTENT_H
 #define ADD_CONTENT_H
 
+#include "base/log/log.h"
 #include "bk-add/writer/fs/fs.h"
 
 enum encoding {
@@ -67,5 +68,11 @@ int64_t content_size(struct content *c);
 /* Return whether the file is compressed, and not even its first byte can be
  * decompressed. */
 bool content_is_undecodable(struct content *c);
+
+/* Describe the errno value that one of these functions has set for the file `path`. */
+const char *content_error(const char *path, int error);
+/* Report that the last `len` bytes of the file are not a complete line. */
+void content_report_withheld(const struct content *c, enum bk_severity level,
+    int64_t len);
 
 #endif

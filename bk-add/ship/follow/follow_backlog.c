@@ -6,7 +6,6 @@
  */
 #include "bk-add/ship/follow/follow_impl.h"
 
-#include "base/file/access_error.h"
 #include "base/os/clock.h"
 
 #include <errno.h>
@@ -111,10 +110,8 @@ follow_read_error(const struct follow *f)
 {
 	const struct source *s = &f->source;
 
-	if (s->error == EINVAL)
-		return ("not a regular file");
 	if (s->error != 0 && s->error != ENOENT)
-		return (bk_access_error(s->path, s->error));
+		return (content_error(s->path, s->error));
 	/* If only the directory cannot be listed, the file is still shipped. */
 	if (s->blocked != BK_FOREVER && s->blocked != 0)
 		return ("cannot read a rotated version of the file");

@@ -8,7 +8,6 @@
 #include "bk-add/ship/history/version_alias.h"
 #include "bk-add/writer/loss/loss.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -27,10 +26,8 @@ report_withheld(struct follow *f, struct generation *g, int64_t len)
 		return;
 	}
 	g->rest_reported = true;
-	bk_log(left > 0 ? BK_LOG_INFO : BK_LOG_WARNING,
-	    "%s: withholding the last line (%" PRId64 " bytes) until it has a "
-	    "newline or the file is rotated",
-	    g->file->path, len);
+	content_report_withheld(g->file,
+	    left > 0 ? BK_LOG_INFO : BK_LOG_WARNING, len);
 }
 
 static void

@@ -1,7 +1,6 @@
 /* source.c - decides when to scan for rotations, and which files stay open in between. */
 #include "bk-add/ship/source/source_impl.h"
 
-#include "base/file/access_error.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
 #include "bk-add/writer/loss/loss.h"
@@ -30,8 +29,7 @@ source_cannot_read(struct source *s, const char *path)
 		return;
 	s->warned = errno;
 	bk_log(BK_LOG_WARNING, "%s: cannot read: %s; trying again later", path,
-	    errno == EINVAL ? "not a regular file" :
-			      bk_access_error(path, errno));
+	    content_error(path, errno));
 }
 
 bool
