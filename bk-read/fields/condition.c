@@ -108,7 +108,7 @@ condition_init(struct condition *c, const char *option, const char *text,
 	if (c->kind == COMPARES_PATTERN)
 		expression_init(&c->expression, option, value, ignore_case);
 	else if (ignore_case && strlen(value) == c->value.len &&
-	    expression_is_unicode(value))
+	    bk_regex_is_unicode(value))
 		return (words_fold(&c->expression, value));
 	return (true);
 }

@@ -3,7 +3,6 @@
 
 #include "format/format.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 bool
@@ -14,38 +13,6 @@ expression_is_ascii(struct bk_bytes text)
 	for (size_t i = 0; i < text.len; i++)
 		all |= text.data[i];
 	return (all < 0x80);
-}
-
-bool
-expression_is_unicode(const char *pattern)
-{
-	struct bk_bytes text = bk_text_bytes(pattern);
-
-	return (!expression_is_ascii(text) && bk_utf8_valid(text));
-}
-
-/* Returns whether a valid pattern uses the escape \p or \P. Those characters are plain text
- * after a backslash, in \Q...\E and in comments. To let PCRE2 decide, they are replaced with
- * the invalid escape \F, which compiles only where it is plain text. */
-static bool
-has_property(const char *pattern)
-{
-	char *probe = strdup(pattern);
-	struct bk_regex *regex;
-	bool found = false;
-
-	for (char *p = probe; p != NULL && *p != '\0'; p++) {
-		if (p[0] == '\\' && (p[1] == 'p' || p[1] == 'P')) {
-			p[1] = 'F';
-			found = true;
-		}
-	}
-	if (found && (regex = bk_regex_option(NULL, probe, 0)) != NULL) {
-		bk_regex_free(regex);
-		found = false;
-	}
-	free(probe);
-	return (found);
 }
 
 /* Returns false, and compiles nothing, if the pattern is invalid for characters. */
@@ -70,9 +37,9 @@ expression_init(struct expression *e, const char *option, const char *pattern,
 	bool sets_own_mode = strstr(pattern, "(*UTF)") == pattern;
 
 	*e = (struct expression){0};
-	if (!sets_own_mode && expression_is_unicode(pattern))
+	if (!sets_own_mode && bk_regex_is_unicode(pattern))
 		mode |= BK_REGEX_UNICODE;
-	else if (!sets_own_mode && has_property(pattern) &&
+	else if (!sets_own_mode && bk_regex_has_property(pattern) &&
 	    compile_all_forms(e, pattern, mode))
 		return;
 	e->forms[FORM_MAIN] = bk_regex_option(option, pattern, mode);

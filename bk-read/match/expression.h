@@ -24,8 +24,6 @@ struct expression {
 };
 
 bool expression_is_ascii(struct bk_bytes text);
-/* Returns whether a pattern is valid UTF-8, and not just ASCII. */
-bool expression_is_unicode(const char *pattern);
 /* Compiles the value of the long option `option`, or exits with a usage error. */
 void expression_init(struct expression *e, const char *option,
     const char *pattern, bool ignore_case);

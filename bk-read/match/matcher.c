@@ -149,7 +149,7 @@ longest_ascii_part(const char *text)
 static bool
 needs_folding(const struct matcher *m, const char *text)
 {
-	return (m->ignore_case && expression_is_unicode(text));
+	return (m->ignore_case && bk_regex_is_unicode(text));
 }
 
 /* Returns false when out of memory. */

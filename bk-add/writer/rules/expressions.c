@@ -40,21 +40,6 @@ struct marks {
 static struct rule_set omits = {.option = "omit", .fallback = "storing"};
 static struct rule_set masks = {.option = "mask", .fallback = "masking all of"};
 
-/* Return whether a pattern has a non-ASCII character or a property such as \p{Han}. */
-static bool
-needs_characters(const char *pattern)
-{
-	bool is_escaped = false;
-
-	for (const char *p = pattern; *p != '\0'; p++) {
-		if ((uint8_t)*p >= 0x80 ||
-		    (is_escaped && strchr("pP", *p) != NULL))
-			return (true);
-		is_escaped = !is_escaped && *p == '\\';
-	}
-	return (false);
-}
-
 static struct rule
 compile_rule(const char *name, const char *pattern, int mode)
 {
@@ -62,7 +47,7 @@ compile_rule(const char *name, const char *pattern, int mode)
 	    .may_anchor_end = strchr(pattern, '$') != NULL ||
 		strcasestr(pattern, "\\z") != NULL};
 
-	if (needs_characters(pattern))
+	if (bk_regex_is_unicode(pattern) || bk_regex_has_property(pattern))
 		r.regex =
 		    bk_regex_option(NULL, pattern, mode | BK_REGEX_UNICODE);
 	if (r.regex != NULL)

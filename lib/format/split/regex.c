@@ -107,6 +107,38 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 	return (r);
 }
 
+bool
+bk_regex_is_unicode(const char *pattern)
+{
+	for (const char *p = pattern; *p != '\0'; p++)
+		if ((uint8_t)*p >= 0x80)
+			return (bk_utf8_valid(bk_text_bytes(pattern)));
+	return (false);
+}
+
+/* \p and \P are plain text after a backslash, in \Q...\E and in comments. To let PCRE2 decide,
+ * they are replaced with the invalid escape \F, which compiles only where it is plain text. */
+bool
+bk_regex_has_property(const char *pattern)
+{
+	char *probe = strdup(pattern);
+	struct bk_regex *regex;
+	bool found = false;
+
+	for (char *p = probe; p != NULL && *p != '\0'; p++) {
+		if (p[0] == '\\' && (p[1] == 'p' || p[1] == 'P')) {
+			p[1] = 'F';
+			found = true;
+		}
+	}
+	if (found && (regex = bk_regex_option(NULL, probe, 0)) != NULL) {
+		bk_regex_free(regex);
+		found = false;
+	}
+	free(probe);
+	return (found);
+}
+
 void
 bk_regex_free(struct bk_regex *r)
 {

@@ -20,6 +20,10 @@ enum {
  * If `option` is NULL, return NULL for an invalid pattern. "^" and "$" match at each line. */
 struct bk_regex *bk_regex_option(const char *option, const char *pattern,
     int mode);
+/* A pattern should match characters instead of bytes if it is UTF-8 other than ASCII, or has a
+ * property such as \p{Han}. The second result is meaningless for an invalid pattern. */
+bool bk_regex_is_unicode(const char *pattern);
+bool bk_regex_has_property(const char *pattern);
 /* Return a copy for another thread, or NULL if out of memory. `r` must outlive it. */
 struct bk_regex *bk_regex_copy(const struct bk_regex *r);
 void bk_regex_free(struct bk_regex *r);
