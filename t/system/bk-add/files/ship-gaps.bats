@@ -36,6 +36,7 @@ marks() {
 	    sub(/.*masks/, ""); print s, $0 }'
 }
 
+# bats test_tags=quick
 @test "files that differ only in their secrets leave the same hashes, whatever later runs mask" {
 	local secret
 	for secret in aaaa bbbb; do
