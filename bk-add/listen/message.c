@@ -12,7 +12,6 @@ bool
 message_prepare(const struct options *o, struct rules_input *rules,
     struct bk_input_item *item, size_t prefix_len, bool is_cut)
 {
-	struct bk_split_entry cut;
 	bool is_kept;
 
 	if (o->feed.input.framing.line_time && item->cut.time.ms == 0)
@@ -21,16 +20,11 @@ message_prepare(const struct options *o, struct rules_input *rules,
 		return (true);
 	/* The writer must not take further entries directly from the splitter. */
 	item->splitter = NULL;
-	cut = item->cut;
-	cut.ended = !is_cut;
-	/* A part of a message is never omitted, even if it is short. */
-	rules->is_inside_line |= is_cut;
-	is_kept = rules_apply(rules, &cut);
-	rules->is_inside_line = is_cut;
+	is_kept = rules_apply_message(rules, item->cut.payload, is_cut);
 	if (is_kept)
 		item->cut.file_offset = tracker_take_gap(&omitted);
 	else
-		omitted += (int64_t)(cut.payload.len +
+		omitted += (int64_t)(item->cut.payload.len +
 		    (o->listen->with_sender ? prefix_len : 0));
 	return (is_kept);
 }

@@ -122,11 +122,20 @@ bk_json_unescape(struct bk_bytes text, uint8_t *out)
 	const uint8_t *p = text.data, *end = p + text.len;
 	uint8_t *to = out;
 
-	while (p < end)
-		if (*p == '\\')
+	while (p < end) {
+		const uint8_t *escape;
+		size_t len;
+
+		if (*p == '\\') {
 			p += decode_escape(p, end, &to);
-		else
-			*to++ = *p++;
+			continue;
+		}
+		escape = memchr(p, '\\', (size_t)(end - p));
+		len = (size_t)((escape != nullptr ? escape : end) - p);
+		memmove(to, p, len);
+		to += len;
+		p += len;
+	}
 	return ((size_t)(to - out));
 }
 

@@ -102,6 +102,11 @@ struct bk_ingest_ops {
 	 * bk_ingest_resume() once more input is available. After the callback
 	 * stop() has been called, this function must end the input. */
 	enum bk_input_result (*next)(void *arg, struct bk_input_item *item);
+	/* Optional. After an item of next() has been added, this takes the place of
+	 * bk_splitter_offer() on the item's splitter. It needs extend_records(). */
+	void (*offer)(void *arg,
+	    size_t (*take)(void *arg, struct bk_split_entry *cuts, size_t n),
+	    void *take_arg);
 	/* Return whether the callback next() still has input that this run
 	 * should have stored. Called at the end of the run, and only if next()
 	 * is set. */

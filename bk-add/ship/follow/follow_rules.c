@@ -1,4 +1,4 @@
-/* follow_rules.c - finds out whether a new reader begins inside a line that was cut. */
+/* follow_rules.c - applies the rules to a reader, which may begin inside a line that was cut. */
 #include "bk-add/ship/follow/follow_impl.h"
 
 #include "format/split/splitter_parts.h"
@@ -65,8 +65,8 @@ recall_cuts(struct follow *f, struct generation *g)
 			rules_recall(&f->rules,
 			    (struct bk_bytes){f->reader->stored.data,
 				f->reader->stored.len});
-		else
-			f->rules.is_cut[0] = has_ended_inside_line(&g->p);
+		else if (has_ended_inside_line(&g->p))
+			rules_note_cut(&f->rules);
 	}
 	if (is_current || g->file == NULL)
 		return;
@@ -92,5 +92,22 @@ follow_prepare_rules(struct follow *f)
 		if ((preceding = find_preceding(f)) != NULL)
 			recall_cuts(f, preceding);
 	}
-	f->rules.is_inside_line &= !is_start;
+	if (is_start)
+		rules_begin_file(&f->rules);
+}
+
+bool
+follow_apply_rules(struct follow *f, struct bk_split_entry *cut)
+{
+	struct reader *r = f->reader;
+
+	cut->file_offset = r->next_entry;
+	r->next_entry = follow_end_of(f, cut);
+	r->has_delim = cut->ended;
+	f->ruled_generation = r->g->p.id;
+	f->ruled_offset = r->next_entry;
+	if (!rules_apply(&f->rules, r->splitter, cut))
+		return (false);
+	r->kept_end = r->next_entry;
+	return (true);
 }

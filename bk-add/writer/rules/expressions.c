@@ -17,8 +17,9 @@ struct rule {
 	struct bk_regex *regex;
 	/* If `regex` matches characters, a mask also uses this form for a line that is not UTF-8. */
 	struct bk_regex *bytes;
+	int required_byte; /* See bk_regex_required_byte(). */
 	bool may_anchor_end;
-	bool has_matched; /* This refers to the current entry. */
+	bool has_matched; /* True if the mask has matched the current entry. */
 	uint64_t entries;
 };
 
@@ -55,6 +56,7 @@ compile_rule(const char *name, const char *pattern, int mode)
 	else
 		r.regex =
 		    bk_regex_option(name, pattern, mode | BK_REGEX_SECRET);
+	r.required_byte = bk_regex_required_byte(r.regex, pattern);
 	return (r);
 }
 
@@ -96,12 +98,6 @@ rules_have_mask(void)
 	return (masks.n > 0);
 }
 
-bool
-rules_have_any(void)
-{
-	return (rules_have_omit() || rules_have_mask());
-}
-
 static int
 find(struct rule_set *s, struct bk_regex *regex, struct bk_bytes line,
     size_t from, struct bk_bytes *match)
@@ -128,19 +124,6 @@ trim_return(const struct rule *r, struct bk_bytes *line)
 	return (true);
 }
 
-static void
-end_entry(struct rule_set *s, bool counts)
-{
-	if (!s->has_matched)
-		return;
-	for (struct rule *r = s->all; r < s->all + s->n; r++) {
-		r->entries += counts && r->has_matched;
-		r->has_matched = false;
-	}
-	s->entries += counts;
-	s->has_matched = false;
-}
-
 /* Return the end of the line that includes the offset `at`. */
 static size_t
 line_end(struct bk_bytes text, size_t at)
@@ -151,26 +134,69 @@ line_end(struct bk_bytes text, size_t at)
 	return (end != NULL ? (size_t)(end - text.data) : text.len);
 }
 
+/* This test costs a fraction of a search, whose setup dominates in short lines. */
+static bool
+lacks_required_byte(const struct rule *r, struct bk_bytes line)
+{
+	return (r->required_byte != -1 && line.len > 0 &&
+	    memchr(line.data, r->required_byte, line.len) == nullptr);
+}
+
+static bool
+omit_line(struct bk_bytes whole)
+{
+	bool is_omitted = false;
+
+	for (struct rule *r = omits.all; r < omits.all + omits.n; r++) {
+		struct bk_bytes line = whole, match;
+		bool has_matched;
+
+		if (lacks_required_byte(r, line))
+			continue;
+		do
+			has_matched =
+			    find(&omits, r->regex, line, 0, &match) == 1;
+		while (!has_matched && trim_return(r, &line));
+		r->entries += has_matched;
+		is_omitted |= has_matched;
+	}
+	omits.entries += is_omitted;
+	return (is_omitted);
+}
+
 bool
 expressions_omit(struct bk_bytes text)
 {
 	size_t len = line_end(text, 0);
-	bool is_omitted;
 
-	if (len + 1 < text.len)
-		return (false);
-	for (struct rule *r = omits.all; r < omits.all + omits.n; r++) {
-		struct bk_bytes line = {text.data, len}, match;
+	return (len + 1 >= text.len &&
+	    omit_line((struct bk_bytes){text.data, len}));
+}
 
-		do
-			r->has_matched =
-			    find(&omits, r->regex, line, 0, &match) == 1;
-		while (!r->has_matched && trim_return(r, &line));
-		omits.has_matched |= r->has_matched;
+/* Return false only if mark_lines() would find nothing in the line. */
+static bool
+may_need_mask(struct bk_bytes whole)
+{
+	for (const struct rule *r = masks.all; r < masks.all + masks.n; r++) {
+		struct bk_bytes line = whole, match;
+
+		if (r->bytes != nullptr || trim_return(r, &line))
+			return (true);
+		if (!lacks_required_byte(r, line) &&
+		    bk_regex_find(r->regex, line, 0, &match) != 0)
+			return (true);
 	}
-	is_omitted = omits.has_matched;
-	end_entry(&omits, true);
-	return (is_omitted);
+	return (masks.n > 0 && memchr(whole.data, '\0', whole.len) != nullptr);
+}
+
+enum screening
+expressions_screen(struct bk_bytes text)
+{
+	if (text.len == 0 || line_end(text, 0) < text.len)
+		return (SCREENING_UNDECIDED);
+	if (omit_line(text))
+		return (SCREENING_OMITTED);
+	return (may_need_mask(text) ? SCREENING_KEPT : SCREENING_UNCHANGED);
 }
 
 static void
@@ -272,7 +298,14 @@ expressions_mask(const struct rule_text *t, struct bk_bytes text,
 void
 expressions_end_entry(bool counts)
 {
-	end_entry(&masks, counts);
+	if (!masks.has_matched)
+		return;
+	for (struct rule *r = masks.all; r < masks.all + masks.n; r++) {
+		r->entries += counts && r->has_matched;
+		r->has_matched = false;
+	}
+	masks.entries += counts;
+	masks.has_matched = false;
 }
 
 struct rules_totals

@@ -11,10 +11,8 @@
 #include <strings.h>
 #include <sys/param.h>
 
-/* Docker divides longer lines. */
-#define DOCKER_TEXT_MAX 16384
 /* JSON spells a byte with at most six, as in \u001b. */
-#define DOCKER_JSON_MAX ((size_t)6 * DOCKER_TEXT_MAX)
+#define DOCKER_JSON_MAX ((size_t)6 * BK_DOCKER_TEXT_MAX)
 
 struct fields {
 	struct bk_bytes time, stream;
@@ -77,6 +75,7 @@ static bool
 parse_docker(struct bk_bytes line, struct fields *f,
     struct bk_container_line *e)
 {
+	const uint8_t *end = line.data + line.len;
 	struct bk_bytes key = {0}, string;
 	int depth = 0;
 	uint8_t c;
@@ -102,6 +101,7 @@ parse_docker(struct bk_bytes line, struct fields *f,
 	e->is_escaped = true;
 	e->is_partial = final_newline(e->text) == 0;
 	e->text.len -= final_newline(e->text);
+	e->tail_len = (uint32_t)(end - (e->text.data + e->text.len));
 	return (true);
 }
 
@@ -146,8 +146,8 @@ bk_container_line_parse(struct bk_bytes line, struct bk_time_context *c)
 	if (e.is_escaped) {
 		e.text.len = MIN(e.text.len, sizeof(text));
 		e.text.len = bk_json_unescape(e.text, text);
-		e.text =
-		    (struct bk_bytes){text, MIN(e.text.len, DOCKER_TEXT_MAX)};
+		e.text = (struct bk_bytes){text,
+		    MIN(e.text.len, BK_DOCKER_TEXT_MAX)};
 		e.is_escaped = false;
 	}
 	return (e);

@@ -4,12 +4,16 @@
 
 #include "format/time/time_syntax.h"
 
+/* Docker divides longer lines. bk_container_line_parse() decodes no more than this. */
+#define BK_DOCKER_TEXT_MAX 16384
+
 enum { BK_CONTAINER_STDOUT = 1, BK_CONTAINER_STDERR = 2 };
 
 struct bk_container_line {
 	struct bk_bytes
 	    text; /* What the container wrote, without the newline. */
 	int64_t ms;
+	uint32_t tail_len; /* The bytes of the line that follow the text. */
 	uint8_t stream;
 	bool is_partial; /* The text continues in the stream's next line. */
 	bool is_escaped; /* The text needs bk_json_unescape(). */

@@ -6,6 +6,7 @@
 #include "format/format.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 8
+#include <ctype.h>
 #include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
@@ -183,6 +184,24 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 	span = pcre2_get_ovector_pointer(r->match);
 	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
 	return (1);
+}
+
+int
+bk_regex_required_byte(const struct bk_regex *r, const char *pattern)
+{
+	uint32_t type = 0, byte = 0, options = 0;
+	bool may_ignore_case;
+
+	(void)pcre2_pattern_info(r->code, PCRE2_INFO_LASTCODETYPE, &type);
+	(void)pcre2_pattern_info(r->code, PCRE2_INFO_LASTCODEUNIT, &byte);
+	(void)pcre2_pattern_info(r->code, PCRE2_INFO_ALLOPTIONS, &options);
+	/* PCRE2 does not say whether an option such as (?i) applies to the byte. */
+	may_ignore_case =
+	    (options & PCRE2_CASELESS) != 0 || strstr(pattern, "(?") != nullptr;
+	if (type != 1 || byte >= 0x80 ||
+	    (may_ignore_case && isalpha((int)byte)))
+		return (-1);
+	return ((int)byte);
 }
 
 bool

@@ -32,6 +32,8 @@ void bk_regex_free(struct bk_regex *r);
  * 0 if there is none, or -1 if the search failed, for example at a limit of PCRE2. */
 int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match);
+/* Return a byte without which no text matches the `pattern` of `r`, or -1 if none is known. */
+int bk_regex_required_byte(const struct bk_regex *r, const char *pattern);
 bool bk_regex_has_group(const struct bk_regex *r, const char *name);
 /* Return the name of each named group in turn, for `i` from 0, and then NULL. */
 const char *bk_regex_group_name(const struct bk_regex *r, size_t i);

@@ -85,6 +85,12 @@ struct bk_log_lines {
 	bool awaits_parts; /* See splitter_parts.h. */
 };
 
+/* The decoded text of the container's line with this number; see bk_splitter_text(). */
+struct bk_kept_text {
+	uint64_t number;
+	struct bk_buf text;
+};
+
 struct bk_splitter {
 	struct bk_framing_spec spec;
 	struct bk_buf buf;
@@ -100,6 +106,8 @@ struct bk_splitter {
 	/* With BK_FRAME_WHOLE, true once the only entry has been returned. */
 	bool done;
 	struct bk_log_lines *log; /* NULL unless the options need it. */
+	/* A line is returned only after the next one is parsed. The index is `number` modulo 2. */
+	struct bk_kept_text kept[2];
 };
 
 /* Get the line that begins at the offset `at` of the buffer. Return false if it is

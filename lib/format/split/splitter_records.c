@@ -327,7 +327,7 @@ note_envelope(struct bk_record *r, const struct bk_container_line *e)
 void
 bk_splitter_await_parts(struct bk_splitter *c)
 {
-	if (c->log != NULL)
+	if (c->log != NULL && c->spec.container)
 		c->log->awaits_parts = true;
 }
 
@@ -335,6 +335,35 @@ static bool
 awaits_part(const struct bk_splitter *c)
 {
 	return (c->log->awaits_parts && c->log->record.partial_streams != 0);
+}
+
+/* Keep the text `e` of the `line` that follows the record, for bk_splitter_text(). */
+static void
+keep_text(struct bk_splitter *c, struct bk_bytes line,
+    const struct bk_container_line *e)
+{
+	uint64_t number = c->number + c->log->record.lines;
+	struct bk_kept_text *k = &c->kept[number % 2];
+	bool is_whole =
+	    e->stream != 0 && !e->is_partial && line.len < BK_DOCKER_TEXT_MAX;
+	/* Attributes begin with a brace, as does a second envelope after a lost newline. */
+	bool has_more_text = e->tail_len > 0 &&
+	    memchr(line.data + line.len - e->tail_len, '{', e->tail_len) !=
+		nullptr;
+
+	k->number = k->text.end = 0;
+	if (is_whole && !has_more_text &&
+	    bk_buf_put(&k->text, e->text.data, e->text.len) == 0)
+		k->number = number;
+}
+
+struct bk_bytes
+bk_splitter_text(const struct bk_splitter *c, const struct bk_split_entry *cut)
+{
+	const struct bk_kept_text *k = &c->kept[cut->number % 2];
+	bool is_kept = k->number == cut->number && cut->more_lines == 0;
+
+	return (is_kept ? bk_buf_content(&k->text) : (struct bk_bytes){});
 }
 
 bool
@@ -358,6 +387,8 @@ bk_splitter_next_wrapped(struct bk_splitter *c, struct bk_split_entry *cut,
 				line.len > c->spec.max) &&
 			    emit_record(c, cut, line_ms));
 		e = bk_splitter_unwrap(c, line);
+		if (l->awaits_parts)
+			keep_text(c, line, &e);
 		has_indent = bk_line_is_indented(e.text);
 		joining =
 		    judge_wrapped(c, &e, r->len + line.len + c->spec.delim_len);

@@ -8,6 +8,7 @@
 #include "format/split/splitter_impl.h"
 #include "format/time/time_zones.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -107,6 +108,8 @@ bk_splitter_free(struct bk_splitter *c)
 	if (c == NULL)
 		return;
 	bk_buf_fini(&c->buf);
+	bk_buf_fini(&c->kept[0].text);
+	bk_buf_fini(&c->kept[1].text);
 	free(c->log);
 	free(c);
 }
@@ -371,6 +374,8 @@ bk_splitter_offer(struct bk_splitter *c,
 	size_t n = 0, taken = 0;
 	bool ended = true;
 
+	/* The copy would not undo a change of the kept texts. */
+	assert(!c->log->awaits_parts);
 	while (n < BK_OFFER_MAX && next_log_entry(c, &cuts[n]) == BK_OK &&
 	    (ended = cuts[n].ended))
 		n++;

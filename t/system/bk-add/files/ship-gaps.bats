@@ -143,3 +143,19 @@ marks() {
 	ship --omit noise a.x file
 	has 3020
 }
+
+@test "runs of any length between omitted and masked lines are stored once" {
+	local option
+	for option in --plain --line-time --multiline; do
+		: >file
+		for _ in 1 2; do
+			awk -v seed=$RANDOM 'BEGIN { srand(seed)
+			    for (i = 0; i < 20000; i++)
+				print "2026-03-09T14:05:07Z", i,
+				    rand() < 1 / (1 + i % 150) ? "noise" : rand() < .1 ? "token=abc" : "ok" }' >>file
+			run -0 bk-ship "$option" --omit noise "${mask[@]}" "log$option" file
+			[ -z "$output" ]
+		done
+		bk-read "log$option" | cmp - <(sed '/noise/d; s/=abc/=***/' file)
+	done
+}

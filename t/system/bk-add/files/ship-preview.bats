@@ -46,6 +46,16 @@ previews() {
 	previews 'ping\nk=a\nb\0ping\0' 'ping\nk=*\nb\0' -0 --mask 'k=\K[^&]+' --omit ping
 }
 
+@test "a rule finds a line that lacks the last letter of its expression" {
+	previews 'PING\nKEY\nab\nok\n' '***\n**\nok\n' --omit '(?i)ping' --mask '(?i:key)' --mask 'abc?|xyz'
+}
+
+@test "each of a container's lines is judged by its own decoded text" {
+	local a='{"log":"2026-01-01 10:00:00 ' z='\\n","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
+	previews "${a}ok$z${a}\\\\u0070ing$z${a}token\\\\u003da$z${a}ok$z${a}ping$z${a}token=b$z" \
+	    "${a}ok$z${a}token\\\\u003d*$z${a}ok$z${a}token=*$z" --container --omit ping --mask "$token"
+}
+
 @test "an expression with a non-ASCII character or a property matches characters" {
 	previews 'Ключ=яд x\n' 'Ключ=**** x\n' --mask '(?i)ключ=\K\w+'
 	previews 'é\nö\nk=Jü\n' 'é\nk=***\n' --omit '[äö]' --mask 'k=\K\p{L}+'
