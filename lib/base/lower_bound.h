@@ -13,6 +13,7 @@
  * The bounds are evaluated once, and the result has their common type. Unlike a
  * function with a callback, the macro compiles to a plain loop.
  */
+/* NOLINTBEGIN(bugprone-macro-parentheses): `i` is a declared name. */
 #define BK_LOWER_BOUND(i, low, high, is_before) \
 	__extension__({ \
 		typeof((low) + (high)) bk_low = (low), bk_high = (high); \
@@ -22,11 +23,12 @@
 			    bk_low + (bk_high - bk_low) / 2; \
 \
 			if (is_before) \
-				bk_low = (i) + 1; \
+				bk_low = i + 1; \
 			else \
-				bk_high = (i); \
+				bk_high = i; \
 		} \
 		bk_low; \
 	})
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 #endif
