@@ -1,17 +1,23 @@
 /*
  * json_line.c - takes the topic, headers, payload and due time from a JSON object.
  * A key with the suffix "_b64" takes precedence. All other keys are ignored.
+ *
+ * The JSON scanner reads the line, but it accepts more than JSON. An unusual line is
+ * therefore parsed by Jansson first, which refuses it or writes it in a normal form.
  */
 #include "hub-pub/json_line.h"
 
 #include "format/format.h"
 #include "format/headers.h"
+#include "format/json_scan.h"
 
+#include <ctype.h>
 #include <jansson.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define NO_MEMORY "out of memory"
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
@@ -19,26 +25,52 @@
 #define DECODE_FLAGS \
 	(JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL)
 
-static struct bk_bytes
-bytes_of(const json_t *string)
+/* A usual line stays within these limits. */
+static constexpr int USUAL_DEPTH = 4;
+static constexpr size_t USUAL_KEYS = 32; /* in an inner object */
+static constexpr size_t USUAL_DIGITS = 100;
+
+/* The known members of a line, as JSON texts. A missing one is empty. */
+struct members {
+	struct bk_bytes topic, topic_b64, payload, payload_b64;
+	struct bk_bytes headers, headers_b64, due_ts;
+};
+
+/* Return the first byte of a JSON value, or that of null if the value is missing. */
+static uint8_t
+type_of(struct bk_bytes value)
 {
-	return ((struct bk_bytes){(const uint8_t *)json_string_value(string),
-	    json_string_length(string)});
+	return (value.len > 0 ? value.data[0] : 'n');
+}
+
+/* Replace `out` with the decoded text of a string. Return false when out of memory. */
+static bool
+unescape(struct bk_bytes text, struct bk_buf *out)
+{
+	uint8_t *to;
+
+	bk_buf_consume(out, bk_buf_len(out));
+	if ((to = bk_buf_reserve(out, text.len + 1)) == nullptr)
+		return (false);
+	bk_buf_commit(out, bk_json_unescape(text, to));
+	return (true);
 }
 
 /* Replace `out` with a decoded string. Return false if `string` is not base64, or
  * when out of memory. */
 static bool
-decode_base64(const json_t *string, struct bk_buf *out)
+decode_base64(struct json_line *j, struct bk_bytes string, struct bk_buf *out)
 {
-	size_t len = json_string_length(string);
+	size_t len = string.len;
 	uint8_t *to;
 
 	bk_buf_consume(out, bk_buf_len(out));
-	if (!json_is_string(string) ||
-	    (to = bk_buf_reserve(out, len + 1)) == NULL ||
-	    sodium_base642bin(to, len, json_string_value(string), len, NULL,
-		&len, NULL, sodium_base64_VARIANT_ORIGINAL) != 0)
+	if (type_of(string) != '"' ||
+	    !unescape(bk_json_unquote(string), &j->base64) ||
+	    (to = bk_buf_reserve(out, len)) == NULL ||
+	    sodium_base642bin(to, len, (const char *)bk_buf_head(&j->base64),
+		bk_buf_len(&j->base64), NULL, &len, NULL,
+		sodium_base64_VARIANT_ORIGINAL) != 0)
 		return (false);
 	bk_buf_commit(out, len);
 	return (true);
@@ -52,46 +84,45 @@ wrong_type(struct json_line *j, const char *key, const char *expected)
 	return (j->why);
 }
 
-/* Replace `out` with the value of `key` or `key_b64`, and set *found if there is one. */
+/* Replace `out` with `encoded`, the value of `key_b64`, or else with `text`, that of `key`. */
 static const char *
-get_bytes(struct json_line *j, const json_t *object, const char *key,
-    const char *key_b64, struct bk_buf *out, bool *found)
+get_bytes(struct json_line *j, const char *key, struct bk_bytes text,
+    const char *key_b64, struct bk_bytes encoded, struct bk_buf *out)
 {
-	const json_t *text = json_object_get(object, key);
-	const json_t *encoded = json_object_get(object, key_b64);
-
 	bk_buf_consume(out, bk_buf_len(out));
-	*found = text != NULL || encoded != NULL;
-	if (encoded != NULL)
-		return (decode_base64(encoded, out) ?
+	if (encoded.len > 0)
+		return (decode_base64(j, encoded, out) ?
 			NULL :
 			wrong_type(j, key_b64, "a string in base64"));
-	if (text == NULL)
+	if (text.len == 0)
 		return (NULL);
-	if (!json_is_string(text))
+	if (type_of(text) != '"')
 		return (wrong_type(j, key, "a string"));
-	return (bk_buf_put(out, json_string_value(text),
-		    json_string_length(text)) == 0 ?
-		NULL :
-		NO_MEMORY);
+	return (unescape(bk_json_unquote(text), out) ? NULL : NO_MEMORY);
+}
+
+static bool
+decode_pair(struct json_line *j, struct bk_bytes pair)
+{
+	struct bk_json_scan scan = bk_json_scan(pair);
+	struct bk_json_member m;
+
+	return (type_of(pair) == '[' && bk_json_next(&scan, &m) &&
+	    decode_base64(j, m.value, &j->name) && bk_json_next(&scan, &m) &&
+	    decode_base64(j, m.value, &j->value) && !bk_json_next(&scan, &m));
 }
 
 static const char *
-get_exact_headers(struct json_line *j, const json_t *pairs)
+get_exact_headers(struct json_line *j, struct bk_bytes pairs)
 {
-	bool valid = json_is_array(pairs);
+	struct bk_json_scan scan = bk_json_scan(pairs);
+	bool valid = type_of(pairs) == '[';
 
-	for (size_t i = 0; valid && i < json_array_size(pairs); i++) {
-		const json_t *pair = json_array_get(pairs, i);
-
-		valid = json_array_size(pair) == 2 &&
-		    decode_base64(json_array_get(pair, 0), &j->name) &&
-		    decode_base64(json_array_get(pair, 1), &j->value);
-		if (valid &&
+	for (struct bk_json_member m; valid && bk_json_next(&scan, &m);)
+		if ((valid = decode_pair(j, m.value)) &&
 		    bk_hub_map_put(&j->map, bk_buf_content(&j->name),
 			bk_buf_content(&j->value)) == -1)
 			return (NO_MEMORY);
-	}
 	return (valid ?
 		NULL :
 		wrong_type(j, "headers_b64", "an array of pairs in base64"));
@@ -100,38 +131,39 @@ get_exact_headers(struct json_line *j, const json_t *pairs)
 /* hub-sub encodes only the values that are not UTF-8. Any other header whose name ends
  * in "_b64" therefore has that name. */
 static int
-put_header(struct json_line *j, struct bk_bytes name, const json_t *value)
+put_header(struct json_line *j, const struct bk_json_member *m)
 {
-	if (!bk_header_has_b64_suffix(name) ||
-	    !decode_base64(value, &j->value) ||
-	    bk_utf8_valid(bk_buf_content(&j->value)))
-		return (bk_hub_map_put(&j->map, name, bytes_of(value)));
-	name.len -= strlen("_b64");
+	struct bk_bytes name;
+
+	if (!unescape(m->key, &j->name))
+		return (-1);
+	name = bk_buf_content(&j->name);
+	if (bk_header_has_b64_suffix(name) &&
+	    decode_base64(j, m->value, &j->value) &&
+	    !bk_utf8_valid(bk_buf_content(&j->value)))
+		name.len -= strlen("_b64");
+	else if (!unescape(bk_json_unquote(m->value), &j->value))
+		return (-1);
 	return (bk_hub_map_put(&j->map, name, bk_buf_content(&j->value)));
 }
 
 static const char *
-get_headers(struct json_line *j, const json_t *object)
+get_headers(struct json_line *j, const struct members *line)
 {
-	const json_t *pairs = json_object_get(object, "headers_b64");
-	json_t *headers = json_object_get(object, "headers");
+	struct bk_json_scan scan = bk_json_scan(line->headers);
 
 	bk_buf_consume(&j->map, bk_buf_len(&j->map));
-	if (pairs != NULL)
-		return (get_exact_headers(j, pairs));
-	if (headers == NULL || json_is_null(headers))
+	if (line->headers_b64.len > 0)
+		return (get_exact_headers(j, line->headers_b64));
+	if (type_of(line->headers) == 'n')
 		return (NULL);
-	if (!json_is_object(headers))
+	if (type_of(line->headers) != '{')
 		return (wrong_type(j, "headers", "an object of strings"));
-	for (void *at = json_object_iter(headers); at != NULL;
-	     at = json_object_iter_next(headers, at)) {
-		const json_t *value = json_object_iter_value(at);
-
-		if (!json_is_string(value))
+	for (struct bk_json_member m; bk_json_next(&scan, &m);) {
+		if (type_of(m.value) != '"')
 			return (
 			    wrong_type(j, "headers", "an object of strings"));
-		if (put_header(j, bk_text_bytes(json_object_iter_key(at)),
-			value) == -1)
+		if (put_header(j, &m) == -1)
 			return (NO_MEMORY);
 	}
 	return (NULL);
@@ -139,15 +171,17 @@ get_headers(struct json_line *j, const json_t *object)
 
 /* A fraction of a millisecond is rounded up, so that no message is early. */
 static const char *
-get_due(struct json_line *j, const json_t *object)
+get_due(struct json_line *j, struct bk_bytes due)
 {
-	const json_t *due = json_object_get(object, "due_ts");
-	double ms = json_number_value(due);
+	bool is_number = type_of(due) == '-' || isdigit(type_of(due));
+	double ms;
 
 	j->due = (struct bk_hub_due){BK_DUE_NOW, 0};
-	if (j->ignores_due || due == NULL || json_is_null(due))
+	if (j->ignores_due || type_of(due) == 'n')
 		return (NULL);
-	if (!json_is_number(due) || ms < 0 || ms > (double)BK_HUB_DUE_MAX)
+	/* The rest of the object ends the number. */
+	ms = is_number ? strtod((const char *)due.data, nullptr) : -1;
+	if (ms < 0 || ms > (double)BK_HUB_DUE_MAX)
 		return (wrong_type(j, "due_ts",
 		    "a number of milliseconds since 1970"));
 	j->due = (struct bk_hub_due){BK_DUE_AT, (int64_t)ms};
@@ -156,21 +190,136 @@ get_due(struct json_line *j, const json_t *object)
 }
 
 static const char *
-get_parts(struct json_line *j, const json_t *object)
+get_parts(struct json_line *j, const struct members *line)
 {
 	const char *why;
-	bool has_body;
+
+	j->has_topic = line->topic.len > 0 || line->topic_b64.len > 0;
+	if ((why = get_bytes(j, "topic", line->topic, "topic_b64",
+		 line->topic_b64, &j->topic)) != NULL ||
+	    (why = get_bytes(j, "payload", line->payload, "payload_b64",
+		 line->payload_b64, &j->body)) != NULL ||
+	    (why = get_due(j, line->due_ts)) != NULL)
+		return (why);
+	return (line->payload.len > 0 || line->payload_b64.len > 0 ?
+		get_headers(j, line) :
+		"the key \"payload\" or \"payload_b64\" is missing");
+}
+
+/* The functions below recognize a usual line. It is valid JSON, its keys have no escapes,
+ * and those of an inner object are distinct. */
+
+static bool
+has_usual_bytes(struct bk_bytes text)
+{
+	uint8_t lowest = UINT8_MAX, all = 0;
+
+	for (size_t i = 0; i < text.len; i++) {
+		lowest = MIN(lowest, text.data[i]);
+		all |= text.data[i];
+	}
+	return (lowest >= ' ' && (isascii(all) || bk_utf8_valid(text)) &&
+	    bk_json_has_valid_escapes(text));
+}
+
+/* NaN and Infinity are not JSON, and a long number or an exponent may overflow. */
+static bool
+is_usual_scalar(struct bk_bytes value)
+{
+	uint8_t type = type_of(value);
+
+	if (type == '"' || islower(type))
+		return (true);
+	for (size_t i = 0; i < value.len; i++)
+		if (value.data[i] > '9')
+			return (false);
+	return (value.len <= USUAL_DIGITS);
+}
+
+static bool
+is_usual_value(struct bk_bytes value, int depth)
+{
+	struct bk_bytes keys[USUAL_KEYS];
+	struct bk_json_scan scan;
+	size_t n = 0;
+
+	if (type_of(value) != '{' && type_of(value) != '[')
+		return (is_usual_scalar(value));
+	if (depth == USUAL_DEPTH)
+		return (false);
+	scan = bk_json_scan(value);
+	for (struct bk_json_member m; bk_json_next(&scan, &m);) {
+		if (m.key_has_escapes || n == USUAL_KEYS ||
+		    !is_usual_value(m.value, depth + 1))
+			return (false);
+		for (size_t i = 0; i < n; i++)
+			if (bk_bytes_equal(keys[i], m.key))
+				return (false);
+		if (type_of(value) == '{')
+			keys[n++] = m.key;
+	}
+	return (true);
+}
+
+static void
+note_member(struct members *line, const struct bk_json_member *m)
+{
+	if (bk_bytes_equal(m->key, bk_text_bytes("payload")))
+		line->payload = m->value;
+	else if (bk_bytes_equal(m->key, bk_text_bytes("payload_b64")))
+		line->payload_b64 = m->value;
+	else if (bk_bytes_equal(m->key, bk_text_bytes("topic")))
+		line->topic = m->value;
+	else if (bk_bytes_equal(m->key, bk_text_bytes("topic_b64")))
+		line->topic_b64 = m->value;
+	else if (bk_bytes_equal(m->key, bk_text_bytes("headers")))
+		line->headers = m->value;
+	else if (bk_bytes_equal(m->key, bk_text_bytes("headers_b64")))
+		line->headers_b64 = m->value;
+	else if (bk_bytes_equal(m->key, bk_text_bytes("due_ts")))
+		line->due_ts = m->value;
+}
+
+/* Find the members of an object, and return whether it has the usual form. */
+static bool
+find_members(struct bk_bytes text, struct members *line)
+{
+	struct bk_json_scan scan = bk_json_scan(text);
+	bool is_usual = scan.closer == '}';
+
+	*line = (struct members){};
+	for (struct bk_json_member m; bk_json_next(&scan, &m);) {
+		is_usual = is_usual && !m.key_has_escapes &&
+		    is_usual_value(m.value, 1);
+		note_member(line, &m);
+	}
+	return (is_usual && scan.is_valid);
+}
+
+/* The functions below handle an unusual line. */
+
+static int
+append_normal(const char *text, size_t len, void *normal)
+{
+	return (bk_buf_put(normal, text, len));
+}
+
+static const char *
+get_parts_of_tree(struct json_line *j, const json_t *object)
+{
+	const char *why = NO_MEMORY;
+	struct bk_buf normal = {};
+	struct members line;
 
 	if (!json_is_object(object))
 		return ("the line is not a JSON object");
-	if ((why = get_bytes(j, object, "topic", "topic_b64", &j->topic,
-		 &j->has_topic)) != NULL ||
-	    (why = get_bytes(j, object, "payload", "payload_b64", &j->body,
-		 &has_body)) != NULL ||
-	    (why = get_due(j, object)) != NULL)
-		return (why);
-	return (has_body ? get_headers(j, object) :
-			   "the key \"payload\" or \"payload_b64\" is missing");
+	if (json_dump_callback(object, append_normal, &normal, JSON_COMPACT) ==
+	    0) {
+		(void)find_members(bk_buf_content(&normal), &line);
+		why = get_parts(j, &line);
+	}
+	bk_buf_fini(&normal);
+	return (why);
 }
 
 /* Return the closing quote of the string that begins at `quote`, or the end of the
@@ -228,32 +377,45 @@ parse_with_nul_in_key(struct json_line *j, const char *text, size_t len)
 	else if (json_object_get(object, "headers_b64") == NULL)
 		why = "a NUL byte in a key requires \"headers_b64\"";
 	else
-		why = get_parts(j, object);
+		why = get_parts_of_tree(j, object);
 	json_decref(object);
 	free(masked);
+	return (why);
+}
+
+static const char *
+parse_unusual(struct json_line *j, const char *text, size_t len)
+{
+	json_error_t error;
+	json_t *object = json_loadb(text, len, DECODE_FLAGS, &error);
+	const char *why;
+
+	if (object != NULL)
+		why = get_parts_of_tree(j, object);
+	else if (json_error_code(&error) == json_error_null_byte_in_key)
+		why = parse_with_nul_in_key(j, text, len);
+	else
+		why = invalid_json(j, &error);
+	json_decref(object);
 	return (why);
 }
 
 const char *
 json_line_parse(struct json_line *j, struct bk_bytes line)
 {
-	json_error_t error;
-	const char *text, *why;
 	size_t mark = strlen(BYTE_ORDER_MARK);
-	json_t *object;
+	struct members members;
+	struct bk_bytes trimmed;
 
-	if (line.len < mark || memcmp(line.data, BYTE_ORDER_MARK, mark) != 0)
-		mark = 0;
-	text = line.len > 0 ? (const char *)line.data + mark : "";
-	object = json_loadb(text, line.len - mark, DECODE_FLAGS, &error);
-	if (object != NULL)
-		why = get_parts(j, object);
-	else if (json_error_code(&error) == json_error_null_byte_in_key)
-		why = parse_with_nul_in_key(j, text, line.len - mark);
-	else
-		why = invalid_json(j, &error);
-	json_decref(object);
-	return (why);
+	if (line.len >= mark && memcmp(line.data, BYTE_ORDER_MARK, mark) == 0)
+		line = (struct bk_bytes){line.data + mark, line.len - mark};
+	if (line.len == 0)
+		return (parse_unusual(j, "", 0));
+	trimmed = line;
+	trimmed.len -= line.data[line.len - 1] == '\r';
+	if (has_usual_bytes(trimmed) && find_members(trimmed, &members))
+		return (get_parts(j, &members));
+	return (parse_unusual(j, (const char *)line.data, line.len));
 }
 
 void
@@ -264,4 +426,5 @@ json_line_fini(struct json_line *j)
 	bk_buf_fini(&j->map);
 	bk_buf_fini(&j->name);
 	bk_buf_fini(&j->value);
+	bk_buf_fini(&j->base64);
 }

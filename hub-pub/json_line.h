@@ -12,6 +12,7 @@ struct json_line {
 	struct bk_buf topic, body;
 	struct bk_buf map; /* the headers, as Hedwig's protobuf type Map */
 	struct bk_buf name, value; /* temporary space for one header */
+	struct bk_buf base64;      /* temporary space for an encoded string */
 	char why[200];
 };
 
