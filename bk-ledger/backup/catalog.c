@@ -5,6 +5,7 @@
 
 #include "base/log/log.h"
 #include "client/core/lost.h"
+#include "client/ledger/parked.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/tree.h"
@@ -153,6 +154,20 @@ catalog_unpin(struct catalog *c, int64_t id)
 		item->is_pinned = false;
 }
 
+/* A parked ledger counts as closed if its bookies confirm the end in its note, so that an
+ * earlier file can serve. The note alone may be outdated; see parked.h. */
+static enum bk_status
+view_parked_as_closed(struct catalog_item *item, struct bk_ledger_meta *m)
+{
+	struct bk_parked note;
+
+	if (!bk_parked_get(m, &note) || item->end.is_uncertain ||
+	    item->end.stored != note.last_entry)
+		return (BK_OK);
+	(void)bk_parked_view_closed(m);
+	return (set_meta(item, m));
+}
+
 /* The metadata is read again, because the ledger may have a new ensemble. It must still exist
  * afterwards, because a collected ledger looks empty. */
 enum bk_status
@@ -167,8 +182,9 @@ catalog_measure(struct catalog *c, struct catalog_item *item)
 	    (status = set_meta(item, &m)) == BK_OK &&
 	    m.state != BK_LEDGER_CLOSED &&
 	    (status = ledger_fetch_end(&c->s->client, item->id, &m,
-		 &item->end)) == BK_OK)
-		status = catalog_check_exists(c, item);
+		 &item->end)) == BK_OK &&
+	    (status = catalog_check_exists(c, item)) == BK_OK)
+		status = view_parked_as_closed(item, &m);
 	bk_ledger_meta_fini(&m);
 	return (omit_if_invalid(item, status));
 }
@@ -253,7 +269,6 @@ fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m,
 {
 	struct ledger_fetch job = {&c->s->client, item->id, item->end,
 	    .progress = &c->progress.bytes};
-	bool is_open = m->state != BK_LEDGER_CLOSED;
 	struct batch_output out;
 	enum bk_status status;
 	char label[24];
@@ -271,8 +286,6 @@ fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m,
 		status = BK_EVERSION;
 	if (status == BK_OK && (job.gaps.set.n > 0 || job.end.is_uncertain))
 		status = note_gaps(item, m, &job);
-	if (status == BK_OK && is_open)
-		c->progress.all_bytes += (uint64_t)m->length;
 	if (status == BK_OK)
 		status = keep_file(c, item, m, &out);
 	batch_output_close(&out);
@@ -292,6 +305,8 @@ try_copy(struct catalog *c, struct catalog_item *item, bool may_retry)
 		c->progress.bytes += (uint64_t)m.length;
 	else if (status == BK_OK)
 		status = fetch(c, item, &m, may_retry);
+	if (status == BK_OK && item->was_open)
+		c->progress.all_bytes += (uint64_t)m.length;
 	bk_ledger_meta_fini(&m);
 	return (status);
 }

@@ -38,7 +38,7 @@ struct catalog_item {
 	/* The key and the data of the ledger's GAP_RECORD, or NULL and no data. */
 	char *gap_key;
 	struct bk_buf gap;
-	char path[BACKUP_PATH]; /* The file, or "" while the ledger is open. */
+	char path[BACKUP_PATH]; /* The file, or "" while its end is unknown. */
 	uint32_t stamp;
 };
 

@@ -43,14 +43,14 @@ add_closed_and_open() {
 
 # backup_round DESCRIPTION ADD_FUNCTION PROGRAM
 backup_round() {
-	local add_ms copy_kb allowed_mb ms kb mb
+	local add_ms copy_kb allowed_mb ms kb mb first_kb
 	rm -rf "$dir/backups"
 	renew_backup_cluster
 	add_ms=$(duration "$2")
 	copy_kb=$(one_copy_kb)
 	allowed_mb=$("$bin/bk-ledger" list | awk 'END {print 100 + NR * 0.004}')
 	sync
-	read -r ms kb mb < <(backup_cost backup)
+	read -r ms first_kb mb < <(backup_cost backup)
 	compare "ms, first backup, $1" "$3" "$ms" "$add_ms" "<= 2"
 	compare "MB resident, backup, $1" "allowed" "$mb" "$allowed_mb" "<= 1"
 	compare "kB of the backup, $1" "one copy" \
@@ -58,6 +58,8 @@ backup_round() {
 
 	# The restore gets only the data that the timed program has stored.
 	cp -a "$dir/backups" "$dir/first"
+	read -r ms kb mb < <(backup_cost backup)
+	compare "kB read, unchanged backup, $1" "first backup" "$kb" "$first_kb" "<= 0.05"
 	add_closed_and_open
 	read -r ms kb mb < <(backup_cost backup)
 	compare "kB read, second backup, $1" "new and open" \

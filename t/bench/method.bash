@@ -102,12 +102,13 @@ print_method() {
 	bk-ship stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
 	backup, a closed and an open ledger each add a tenth to the data; these two are the
 	reference. That backup's reads include the metadata and the earlier manifest. bk-ship
-	leaves its 300 ledgers open for its next run, so that backup also reads them again.
+	parks its 300 ledgers, so their bookies are also asked where they end.
 
 	"python" gives the processor time of a client's process for a million lines of that
 	log; the goal is a ratio of 0.5. confluent-kafka does not compress, reports only failed
 	deliveries, and consumes 500 lines per call. Our client compresses, and acknowledges
 	every 500th line. In the row "ack", both receive and acknowledge one line at a time.
+	In the row "tag", each line is published with its number in a header.
 
 	"python_jobs" runs one worker whose handler acknowledges each job separately. Both
 	servers sync each published message, and neither worker waits for single
