@@ -10,12 +10,12 @@ install_python_peer() {
 	    --target "$dir/site" "$1" >&2 || die "pip cannot download $1"
 }
 
-# python_row TASK NAME: runs both clients on the log or topic NAME.
+# python_row TASK NAME [RATIO]: runs both clients on the log or topic NAME.
 python_row() {
 	local client=(python3 -B t/bench/python_client.py "$1" "$dir/lines" "$2")
 	local -x PYTHONPATH=lib/api/python:$dir/site LD_LIBRARY_PATH=$bin/../lib
 	compare "CPU us to $1 a line in Python" confluent-kafka "$("${client[@]}")" \
-	    "$("${client[@]}" "$broker")" "<= 1"
+	    "$("${client[@]}" "$broker")" "<= ${3:-1}"
 }
 
 measure_python() {
@@ -37,6 +37,8 @@ measure_python() {
 		python_row publish "topic$round"
 		python_row receive "topic$round"
 		python_row ack "topic$round"
+		"$bin/hub-sub" -s tag -c 0 "tagged$round" || die "cannot subscribe"
+		python_row tag "tagged$round" 1.5
 	done
 	reset_servers
 }

@@ -6,6 +6,7 @@ covers all threads of the client, from connecting to closing.
 
 The task "receive" acknowledges once per batch, and "ack" receives and acknowledges
 each message singly. confluent-kafka records its position as part of each call.
+The task "tag" publishes each line with its number in a header.
 """
 
 import gc
@@ -36,6 +37,10 @@ def use_bk(task: str, lines: list[bytes], name: str) -> None:
                 for line, message in zip(lines, subscription):
                     assert message.data == line
                     subscription.acknowledge(message)
+        elif task == "tag":
+            with cluster.write_topic(name) as appender:
+                for number, line in enumerate(lines):
+                    appender.submit(line, headers={"id": str(number)})
         else:
             with (cluster.write_log(name, ensemble=1) if task == "append"
                   else cluster.write_topic(name)) as appender:
@@ -43,13 +48,17 @@ def use_bk(task: str, lines: list[bytes], name: str) -> None:
                     appender.submit(line)
 
 
-def produce(kafka: Any, lines: list[bytes], name: str, broker: str) -> None:
+def produce(kafka: Any, lines: list[bytes], name: str, broker: str, task: str) -> None:
     producer = kafka.Producer({"bootstrap.servers": broker, "acks": "all",
                                "queue.buffering.max.messages": len(lines),
                                "delivery.report.only.error": True})
     producer.list_topics(name)
-    for line in lines:
-        producer.produce(name, line)
+    if task == "tag":
+        for number, line in enumerate(lines):
+            producer.produce(name, line, headers={"id": str(number)})
+    else:
+        for line in lines:
+            producer.produce(name, line)
     assert producer.flush() == 0
 
 
@@ -81,8 +90,8 @@ def main(task: str, path: str, name: str, broker: str = "") -> None:
     began = time.process_time()
     if not kafka:
         use_bk(task, lines, name)
-    elif task in ("append", "publish"):
-        produce(kafka, lines, name, broker)
+    elif task in ("append", "publish", "tag"):
+        produce(kafka, lines, name, broker, task)
     else:
         consume(kafka, lines, name, broker, task)
     print(1e6 * (time.process_time() - began) / len(lines))

@@ -172,6 +172,11 @@ with bk.connect(seal='key').$method('$method', 'x') as consumer:
 	succeeds topics.py delays
 }
 
+@test "Python keeps the headers of each submitted message, with threads and a full queue" {
+	start_servers
+	succeeds topics.py drafts
+}
+
 @test "Python subscribes to patterns, lists logs, and starts at a time" {
 	start_servers
 	succeeds topics.py logs

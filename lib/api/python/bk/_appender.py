@@ -8,14 +8,22 @@ from ._calls import FOREVER, deadline_after
 from ._errors import AgainError, Error, InvalidError, UnknownOutcomeError
 from ._handle import Handle
 from ._items import Position
-from ._library import CPosition, encode_data, encode_number, libbk, quick_submit
-from ._messages import Headers, encode_message
+from ._library import (
+    CPosition,
+    encode_data,
+    encode_number,
+    libbk,
+    quick_submit,
+    quick_submit_message,
+)
+from ._messages import Draft, Headers, Pairs, encode_message, list_headers
 from ._native import process
 from ._records import exclude_calling_handler, report
 from ._settings import Duration
 from ._status import fail_exit
 
 QUICK_SIZE_MAX = 1 << 20  # Larger entries are copied without the GIL.
+QUICK_HEADERS_MAX = 32  # This limits the number of an appender's drafts.
 
 
 class Appender(Handle):
@@ -34,6 +42,7 @@ class Appender(Handle):
         self._failed_appends: list[int] = []  # Their callers know these outcomes.
         self._failed_wait = 0  # wait() has raised an error for this ticket.
         self._is_reported = False
+        self._drafts: dict[int, Draft] = {}  # The unused ones, by number of headers.
         # A finalizer can open an appender after the last exit hook, so nothing closes it.
         self._is_late = process.has_exited or sys.is_finalizing()
         if self._is_late:
@@ -64,14 +73,33 @@ class Appender(Handle):
         # Collecting entries in Python would delay them while the caller holds the GIL.
         body = data if type(data) is bytes else encode_data(data)
         size = len(body)
-        if (headers is None and delay is None and at is None and size <= QUICK_SIZE_MAX
-                and (ticket := quick_submit(self._quick_pointer, body, size))):
-            if ticket == 1:  # Checking each entry would cost more than queueing it.
-                exclude_calling_handler()
-            return ticket
+        if delay is None and at is None and size <= QUICK_SIZE_MAX:
+            if headers is None:
+                ticket = quick_submit(self._quick_pointer, body, size)
+            else:
+                headers = list_headers(headers)  # An iterator can be read only once.
+                ticket = self._try_with_headers(body, headers)
+            if ticket:
+                if ticket == 1:  # Checking each entry would cost more than queueing it.
+                    exclude_calling_handler()
+                return ticket
         ticket = self._submit_message(encode_message(body, headers, delay, at), timeout)
         if self._is_late and self._drain(FOREVER) and self._report_abandoned():
             fail_exit()
+        return ticket
+
+    def _try_with_headers(self, body: bytes, pairs: Pairs) -> int:
+        """Queue a message without waiting. Return its ticket, or 0 if that fails."""
+        count = len(pairs)
+        if count > QUICK_HEADERS_MAX:
+            return 0
+        # Removing the draft keeps other threads and signal handlers from using it.
+        draft = self._drafts.pop(count, None) or Draft(count)
+        draft.fill(body, pairs)
+        failed = quick_submit_message(self._quick_pointer, draft.pointer, 0,
+                                      draft.ticket_pointer)
+        ticket = 0 if failed else draft.ticket.value
+        self._drafts[count] = draft
         return ticket
 
     def _submit_message(self, message: object, timeout: float | None) -> int:

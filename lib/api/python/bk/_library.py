@@ -108,6 +108,8 @@ try:
     with_gil = ctypes.PyDLL("libbk.so.1")
     with_gil.bk_try_submit.restype = c_uint64
     quick_submit: Callable[[c_void_p | None, bytes, int], int] = with_gil.bk_try_submit
+    quick_submit_message: Callable[[c_void_p | None, object, Literal[0], object], int]
+    quick_submit_message = with_gil.bk_submit_message
     quick_acknowledge: Callable[[c_void_p | None, object], int] = with_gil.bk_acknowledge
     quick_take: Callable[[c_void_p | None, Literal[0], object], int] = with_gil.bk_take
     quick_finish: Callable[[c_void_p | None, c_uint64], int] = with_gil.bk_finish

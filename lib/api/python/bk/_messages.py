@@ -31,6 +31,8 @@ from ._settings import Duration, duration_ms, unix_us
 
 Text = str | bytes
 Headers = Mapping[str, Text] | Iterable[tuple[Text, Text]]
+Pairs = tuple[tuple[Text, Text], ...]
+UNSET = object()
 
 
 class COutgoingHeader(Structure):
@@ -62,38 +64,71 @@ read_details = attrgetter("topic", "region", "tries", "header_count", "first_id"
 
 def encode_text(text: Text) -> bytes:
     if isinstance(text, str):
-        return text.encode(errors="surrogateescape")
-    if not isinstance(text, bytes | bytearray | memoryview):
+        return text.encode("utf-8", "surrogateescape")
+    if not isinstance(text, (bytes, bytearray, memoryview)):
         raise TypeError(f"a header's name and value must be str or bytes, not {text!r}")
     return bytes(text)
 
 
-def encode_header(pair: tuple[Text, Text]) -> COutgoingHeader:
-    if not isinstance(pair, tuple | list) or len(pair) != 2:
-        raise TypeError("headers must be a mapping, or pairs of a name and a value")
-    name, value = map(encode_text, pair)
-    if b"\0" in name:
-        raise InvalidError(f"the header name {pair[0]!r} contains a NUL character")
-    return COutgoingHeader(name, value, len(value))
+def encode_name(name: Text) -> bytes:
+    encoded = encode_text(name)
+    if 0 in encoded:
+        raise InvalidError(f"the header name {name!r} contains a NUL character")
+    return encoded
+
+
+def list_headers(headers: Headers | None) -> Pairs:
+    if not headers:
+        return ()
+    return tuple(headers.items() if hasattr(headers, "items") else headers)
+
+
+class Draft:
+    """A struct bk_message with a fixed number of headers, which can be filled repeatedly.
+
+    Creating its ctypes objects costs several times as much as filling them.
+    """
+
+    def __init__(self, header_count: int) -> None:
+        array = (COutgoingHeader * header_count)()
+        self.headers = list(array)
+        # Messages usually repeat their names, so an immutable one is encoded once.
+        self.names: list[object] = [UNSET] * header_count
+        self.message = CMessage(None, 0, array, header_count)
+        self.pointer = byref(self.message)  # It keeps all parts alive.
+        self.ticket = c_uint64()
+        self.ticket_pointer = byref(self.ticket)
+
+    def fill(self, body: bytes, pairs: Pairs) -> None:
+        self.message.data = body
+        self.message.size = len(body)
+        for i, pair in enumerate(pairs):
+            if not isinstance(pair, (tuple, list)) or len(pair) != 2:
+                raise TypeError(
+                    "headers must be a mapping, or pairs of a name and a value")
+            name, value = pair
+            header = self.headers[i]
+            if name is not self.names[i]:
+                header.name = encode_name(name)
+                self.names[i] = name if isinstance(name, (str, bytes)) else UNSET
+            header.value = value = value if type(value) is bytes else encode_text(value)
+            header.size = len(value)
 
 
 def encode_message(data: bytes | bytearray | memoryview, headers: Headers | None,
                    delay: Duration | None, at: datetime | None) -> object:
     """Return a pointer to a struct bk_message, which keeps all its parts alive."""
-    body = encode_data(data)
-    message = CMessage(body, len(body))
-    if headers:
-        pairs = headers.items() if hasattr(headers, "items") else headers
-        fields = list(map(encode_header, pairs))
-        message.headers = (COutgoingHeader * len(fields))(*fields)
-        message.header_count = len(fields)
+    body, pairs = encode_data(data), list_headers(headers)
+    draft = Draft(len(pairs))
+    draft.fill(body, pairs)
+    message = draft.message
     if delay is not None and at is not None:
         raise InvalidError("delay and at cannot be combined")
     if delay is not None:
         message.delay_ms = duration_ms("delay", delay, allows_past=True)
     if at is not None:
         message.at_ms = max(1, (unix_us("at", at) + 999) // 1000)
-    return byref(message)
+    return draft.pointer
 
 
 def copy_details(handle: c_void_p, address: int) -> tuple[Details, int]:

@@ -4,6 +4,7 @@ import asyncio
 import copy
 import pickle
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 from itertools import islice
 from typing import Any
@@ -73,6 +74,46 @@ def mistakes() -> None:
         cluster.lag("news", "me")
     with cluster.write_log("log") as log, fails(bk.InvalidError):
         log.append(b"", headers={"a": "1"})
+
+
+def drafts() -> None:
+    """Threads and a full queue do not mix up the headers of submitted messages."""
+    def pairs(n: int) -> list[tuple[bytes, bytes]]:
+        return [(b"h%d" % i, b"\0%d" % n) for i in range(n % 5 if n % 50 else 40)]
+
+    def body(n: int) -> bytes:
+        return b"%d" % n + b" " * (0 if n % 100 else 1 << 19)
+
+    def submit(n: int) -> Any:
+        forms: Any = (dict, iter, list)
+        return appender.submit(body(n), headers=forms[n % 3](pairs(n)))
+
+    async def submit_in_loop() -> None:
+        async with bk.aio.connect() as other, other.write_topic("many") as writer:
+            for n in range(3000, 6000):
+                await writer.submit(body(n), headers=iter(pairs(n)))
+
+    cluster: Any = bk.connect()
+    subscription = cluster.subscribe("many", "me")
+    sys.setswitchinterval(1e-6)
+    with cluster.write_topic("many") as appender, ThreadPoolExecutor(4) as pool:
+        for headers in ({"a": 1}, ["ab"]):
+            with fails(TypeError, text="must be"):
+                appender.submit(b"", headers=headers)
+        for name, value in ("", ""), ("a\0", ""), ("a", "x" * 100000):
+            with fails(bk.InvalidError):
+                appender.submit(b"", headers={name: value})
+        assert sorted(pool.map(submit, range(3000))) == list(range(1, 3001))
+    with fails(bk.InvalidError):
+        submit(1)
+    asyncio.run(submit_in_loop())
+    seen = set()
+    for message in islice(subscription, 6000):
+        n = int(message.data.rstrip())
+        assert message.data == body(n) and list(message.raw_headers) == pairs(n)
+        seen.add(n)
+        subscription.acknowledge(message)
+    assert len(seen) == 6000
 
 
 def delays() -> None:

@@ -15,7 +15,7 @@ from .._calls import deadline_after
 from .._errors import AgainError, EndError, Error
 from .._items import Item, Position
 from .._library import check
-from .._messages import Headers, encode_message
+from .._messages import Headers, encode_message, list_headers
 from .._settings import Duration
 from ._waiting import Watcher, cause_of, in_thread, wait_until, wake
 
@@ -93,17 +93,20 @@ class Appender(Handle[_appender.Appender]):
         """Queue an entry, and return its ticket. A cancelled call queues nothing."""
         if time.monotonic() > self._turn_end:
             await self._end_turn()
-        is_plain = headers is None and delay is None and at is None
-        message = None if is_plain else encode_message(data, headers, delay, at)
+        if headers is not None:
+            headers = list_headers(headers)  # An iterator can be read only once.
+        is_due = delay is None and at is None
+        message = None if is_due else encode_message(data, headers, delay, at)
         if not self._queued:
             try:
                 if message:
                     return self._blocking._submit_message(message, 0)
-                return self._blocking.submit(data, 0)
+                return self._blocking.submit(data, 0, headers=headers)
             except AgainError:
                 pass
         return await self._submit_in_order(
-            message or encode_message(data, None, None, None), deadline_after(timeout))
+            message or encode_message(data, headers, None, None),
+            deadline_after(timeout))
 
     async def _submit_in_order(self, message: object, deadline: float) -> int:
         """Wait for space in the queue, behind the tasks that already do."""
