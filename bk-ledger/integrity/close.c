@@ -189,7 +189,7 @@ static int
 check_ledger(struct bk_runtime *s, int64_t id)
 {
 	enum bk_status status = bk_recover_check(&s->client, id,
-	    opt.has_password ? &opt.password : NULL);
+	    opt.has_password ? &opt.password : NULL, nullptr);
 
 	return (status == BK_OK ?
 		EX_OK :

@@ -60,7 +60,7 @@ recover_check(struct selection *s, const struct bk_log_ranges *p)
 	s->walk->ledger_id = p->items[p->n - 1].ledger_id;
 	do
 		status = bk_recover_check(&s->run->s->client,
-		    s->walk->ledger_id, s->walk->password);
+		    s->walk->ledger_id, s->walk->password, nullptr);
 	while (reading_retry(&s->reading, status));
 	if (status != BK_OK)
 		return (status);

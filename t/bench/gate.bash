@@ -91,8 +91,8 @@ gate_trip_rows() {
 		both_passes time_gated_lines
 		trips_row add "${behind}round trips of bk-add" "<= 14.5"
 		trips_row read "${behind}round trips of bk-read" "<= 7.5"
-		trips_row ship "${behind}round trips of bk-ship" "<= 24.5"
-		trips_row ship-named "${behind}round trips of bk-ship with %f" "<= 37.5"
+		trips_row ship "${behind}round trips of bk-ship" "<= 20.5"
+		trips_row ship-named "${behind}round trips of bk-ship with %f" "<= 30.5"
 	done
 }
 

@@ -72,12 +72,12 @@ round_trip_rows() {
 	unhindered hub-sub --cluster "$hubs" -s s -c 0 topic
 	while next_round 3; do
 		one_line_rows bk-add 11 bk-add -m line lines
-		ship_row "bk-ship --plain" 22 --plain shipped "$dir/growing"
+		ship_row "bk-ship --plain" 17 --plain shipped "$dir/growing"
 		echo line >>"$dir/old-growing"
 		report "round trips, bk-add --resume of 0.4.0" \
 		    "$(count_trips "$old/bk-add" --resume old-shipped "$dir/old-growing")"
-		ship_row bk-ship 22 app "$dir/growing"
-		ship_row "bk-ship with %f" 35 'web.%h.%f' "$dir/grow*"
+		ship_row bk-ship 17 app "$dir/growing"
+		ship_row "bk-ship with %f" 28 'web.%h.%f' "$dir/grow*"
 		one_line_rows bk-read 7 bk-read single
 		one_line_rows hub-pub 8 hub-pub --cluster "$hubs" -m line topic
 	done

@@ -29,8 +29,10 @@ void resume_inherit(struct resume *r, const struct predecessor *from,
 /* Search the log for the position up to which the file is stored. Move the
  * reader there with follow_seek() on the first search, or if another process
  * has changed the position. This blocks. If follow_seek() fails, it logs the error, and the
- * result is BK_ESYS. */
-enum bk_status resume_search(struct resume *r);
+ * result is BK_ESYS.
+ * Unless `newest` is NULL, it must be empty, and gets a copy of the metadata of the log's last
+ * ledger, as backward_next() shows it. */
+enum bk_status resume_search(struct resume *r, struct bk_ledger_meta *newest);
 /* Return whether the search found that no writer has ended the log. */
 bool resume_is_unfinished(const struct resume *r);
 /* Return whether the log's last ledger already records the file's position

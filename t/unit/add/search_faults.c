@@ -146,7 +146,7 @@ resume_from(const struct predecessor *from)
 	enum bk_status status;
 
 	resume_inherit(r, from, NULL);
-	status = resume_search(r);
+	status = resume_search(r, nullptr);
 	resume_free(r);
 	return (status);
 }
@@ -190,7 +190,8 @@ static enum bk_status
 search_history(int64_t first_run, const char *former)
 {
 	struct history *h = begin_history(first_run);
-	enum bk_status status = history_search(h, &runtime, "log", former);
+	enum bk_status status =
+	    history_search(h, &runtime, "log", former, nullptr);
 
 	history_free(h);
 	return (status);

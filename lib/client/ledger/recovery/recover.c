@@ -99,7 +99,16 @@ mark_in_recovery(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 static enum bk_status
 mark(struct bk_recovery *rec)
 {
-	return (bk_recover_update(rec, mark_in_recovery));
+	const struct bk_ledger_meta *known = rec->known;
+	enum bk_status status = BK_ENOMEM;
+
+	if (known == nullptr)
+		return (bk_recover_update(rec, mark_in_recovery));
+	assert(rec->check_only);
+	rec->known = nullptr;
+	if (bk_ledger_meta_copy(&rec->meta, known) == 0)
+		(void)mark_in_recovery(rec, &rec->meta, &status);
+	return (status);
 }
 
 enum bk_status
@@ -228,7 +237,8 @@ attempt(struct bk_recovery *rec)
 	if (status == BK_OK && rec->meta.state != BK_LEDGER_CLOSED &&
 	    !rec->permitted && (status = ask_permission(rec)) == BK_OK) {
 		rec->permitted = true;
-		status = mark(rec);
+		if (!rec->check_only)
+			status = mark(rec);
 	}
 	if (status != BK_OK || rec->meta.state == BK_LEDGER_CLOSED ||
 	    rec->check_only)
@@ -381,12 +391,13 @@ bk_recover_lossy(struct bk_client *c, int64_t ledger_id, int64_t *last_entry,
 
 enum bk_status
 bk_recover_check(struct bk_client *c, int64_t ledger_id,
-    const struct bk_password *password)
+    const struct bk_password *password, const struct bk_ledger_meta *known)
 {
 	struct bk_recovery rec = {.c = c,
 	    .ledger_id = ledger_id,
 	    .password = password,
-	    .check_only = true};
+	    .check_only = true,
+	    .known = known};
 
 	return (recover(&rec, NULL, NULL));
 }

@@ -51,9 +51,10 @@ enum bk_status bk_recover_before_loss(struct bk_client *c, int64_t ledger_id);
 enum bk_status bk_recover_lossy(struct bk_client *c, int64_t ledger_id,
     int64_t *last_entry, int64_t *length);
 /* Like bk_recover(), but stop before the first change. Return BK_OK if the
- * recovery could begin, or if the ledger is closed. */
+ * recovery could begin, or if the ledger is closed. `known` is the ledger's metadata
+ * if the caller has just read it, or else NULL. */
 enum bk_status bk_recover_check(struct bk_client *c, int64_t ledger_id,
-    const struct bk_password *password);
+    const struct bk_password *password, const struct bk_ledger_meta *known);
 
 /* A parked ledger, the last entry of its note, and the store's date of that note. */
 struct bk_due_ledger {

@@ -52,6 +52,8 @@ struct bk_recovery {
 	const struct bk_password *password;
 	/* see bk_recover_parked(); may be NULL */
 	const struct bk_due_ledger *due;
+	/* Metadata that saves the first read of a check, or NULL. */
+	const struct bk_ledger_meta *known;
 	bool lose;       /* accept data loss; see bk_recover_lossy() */
 	bool stop;       /* see bk_recover_and_stop() */
 	bool check_only; /* see bk_recover_check() */

@@ -6,13 +6,33 @@
 #include <assert.h>
 #include <bsd/string.h>
 
+/* The store reads the lock node after the chain's version, which must cover its owner. */
+static enum bk_status
+read_holder(const struct bk_tree *tree, struct bk_watch watch,
+    struct bk_lock_probe *p, struct bk_lock_holder *holder)
+{
+	char path[BK_PATH_MAX + 1];
+	enum bk_status status, lock_status;
+	struct bk_node_call *call;
+	struct bk_node_stat stat;
+
+	(void)bk_chain_path(tree, p->chain_id, path);
+	call = bk_node_begin_exists(tree->meta, path, BK_NO_WATCH, &stat);
+	lock_status = bk_writer_lock_read(tree, p->chain_id, watch, holder);
+	if ((status = bk_node_end(tree->meta, call)) != BK_OK) {
+		*holder = (struct bk_lock_holder){};
+		return (status);
+	}
+	p->chain_version = stat.version;
+	(void)strlcpy(p->owner, holder->owner, sizeof(p->owner));
+	return (lock_status);
+}
+
 enum bk_status
 bk_lock_probe(const struct bk_tree *tree, const char *name,
     struct bk_watch watch, struct bk_lock_probe *p)
 {
-	char path[BK_PATH_MAX + 1];
 	struct bk_lock_holder holder = {0};
-	struct bk_node_stat stat;
 	enum bk_status status;
 	int64_t id;
 
@@ -23,13 +43,7 @@ bk_lock_probe(const struct bk_tree *tree, const char *name,
 	bk_meta_sync(tree->meta, tree->root, bk_meta_ignore, NULL);
 	if ((status = bk_named_log_lookup(tree, name, &id)) == BK_OK) {
 		p->chain_id = id;
-		(void)bk_chain_path(tree, id, path);
-		status = bk_node_exists(tree->meta, path, BK_NO_WATCH, &stat);
-	}
-	if (status == BK_OK) {
-		p->chain_version = stat.version;
-		status = bk_writer_lock_read(tree, id, watch, &holder);
-		(void)strlcpy(p->owner, holder.owner, sizeof(p->owner));
+		status = read_holder(tree, watch, p, &holder);
 	}
 	if (holder.exists && holder.session == bk_meta_session(tree->meta))
 		p->lock = BK_LOCK_OURS;

@@ -370,8 +370,7 @@ bk_writer_lock_confirm(const struct bk_writer_lock *lock)
 	    bk_node_sync(lock->tree->meta, lock->tree->root);
 
 	if (status == BK_OK)
-		status = bk_chain_read(lock->tree, lock->at.chain.id,
-		    BK_NO_WATCH, &at);
+		status = bk_chain_open(lock->tree, lock->at.chain.id, &at);
 	return (
 	    status == BK_OK && !still_owned(lock, &at) ? BK_EFENCED : status);
 }

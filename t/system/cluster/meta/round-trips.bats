@@ -35,14 +35,14 @@ takes_at_most() {
 	takes_at_most 11 bk-add --line-time other first
 }
 
-@test "bk-ship takes 22 round trips for a new line, and 35 if the log is named after the file" {
+@test "bk-ship takes 17 round trips for a new line, and 28 if the log is named after the file" {
 	proxied_cluster 3
 	append_line
 	unhindered bk-ship log input
-	takes_at_most 22 bk-ship log input
+	takes_at_most 17 bk-ship log input
 	log_equals_input
 	unhindered bk-ship 'web.%h.%f' "$PWD/in*"
-	takes_at_most 35 bk-ship 'web.%h.%f' "$PWD/in*"
+	takes_at_most 28 bk-ship 'web.%h.%f' "$PWD/in*"
 	unhindered bk-read --match 'web.*' -o '%s\n' | diff input -
 }
 
@@ -69,6 +69,14 @@ finds_within() {
 	# then has no room for some logs.
 	ship_lines 8101 8200 -E 2 -W 2 -A 2
 	finds_within 60 id8177.39
+}
+
+# The proxy also counts the opening and closing of connections. "status" exits 1, because no
+# repair service runs.
+@test "status takes 30 round trips for a small cluster" {
+	proxied_cluster 3
+	unhindered bk-add -m line log
+	takes_at_most 30 sh -c 'bk-ledger status >report; grep -q "0 of 1 ledger" report'
 }
 
 @test "hub-pub takes 7 round trips through ZooKeeper" {
