@@ -55,7 +55,7 @@ sanitized-tests: all $(helpers) $(preloads) $(units)
 benches: all $(benches) $(BUILD)/t/helper/wan
 
 # These tests start a gate.
-$(patsubst %,$(BUILD)/t/%,gate_link gate_refusals meta_gate meta_suite): | $(BUILD)/bin/bk-gate
+$(patsubst %,$(BUILD)/t/%,gate_link gate_overlap gate_refusals meta_gate meta_suite): | $(BUILD)/bin/bk-gate
 
 # Unit tests spend their time in the code that they test, so they are not optimized.
 $(BUILD)/obj/t/unit/%.o: private CFLAGS := $(patsubst -O%,-O0,$(CFLAGS))

@@ -21,6 +21,8 @@
 #define CLOSING_OUTPUT 4096
 /* The most bytes that the connections of one limited key may have in buffers. */
 #define KEY_BUFFERS ((size_t)32 << 20)
+/* While a limited key has this many calls in queues, each connection may queue only one. */
+#define KEY_REQUESTS 128
 
 enum { PAUSE_BUSY = 1, PAUSE_OUTPUT = 2 };
 
@@ -88,6 +90,17 @@ gate_client_send(struct gate_client *c, const struct bk_gate_frame *f)
 		bk_conn_flush(c->peer.conn);
 }
 
+void
+gate_client_send_encoded(struct gate_client *c, struct bk_bytes frames)
+{
+	c->spoke = bk_clock_coarse();
+	if (bk_buf_put(bk_conn_out(c->peer.conn), frames.data, frames.len) ==
+	    -1)
+		gate_client_close(c);
+	else
+		bk_conn_flush(c->peer.conn);
+}
+
 /* Close the connection with an explanation. */
 static void
 send_error(struct gate_client *c, enum bk_status status, const char *why)
@@ -133,28 +146,41 @@ gate_client_dismiss(struct gate_client *c, enum bk_status status)
 static void
 free_client(struct gate_client *c)
 {
+	struct gate_request *r, *next;
+
+	TAILQ_FOREACH_SAFE(r, &c->queue, next, next)
+		gate_request_free(r);
 	bk_conn_set_remove(&c->gate->conns);
 	LIST_REMOVE(c, next);
-	bk_buf_fini(&c->frame);
 	free(c);
+}
+
+bool
+gate_client_is_congested(const struct gate_client *c)
+{
+	return (bk_conn_queued(c->peer.conn) > OUTPUT_HIGH);
 }
 
 void
 gate_client_update(struct gate_client *c)
 {
 	struct bk_conn *conn = c->peer.conn;
+	size_t queued = gate_queue_bytes(c);
+	bool is_full;
 
 	if (conn == NULL && c->ncalls == 0)
 		free_client(c);
 	if (conn == NULL || c->session == NULL)
 		return;
+	is_full = c->ncalls >= CALLS_MAX || queued > GATE_LIMITED_REQUEST_MAX ||
+	    (queued > 0 && c->session->account->nrequests >= KEY_REQUESTS);
 	set_buffered(c,
-	    bk_conn_queued(conn) + bk_conn_unread(conn) +
-		bk_buf_len(&c->frame) + rules_peer_size(c->rules));
+	    bk_conn_queued(conn) + bk_conn_unread(conn) + queued +
+		rules_peer_size(c->rules));
 	bk_server_conn_pause(&c->peer, PAUSE_BUSY,
-	    c->is_busy || c->ncalls >= CALLS_MAX);
+	    c->is_busy || c->is_leaving || is_full);
 	bk_server_conn_pause(&c->peer, PAUSE_OUTPUT,
-	    bk_conn_queued(conn) > OUTPUT_HIGH);
+	    gate_client_is_congested(c));
 	/* Close only the connections that exceed an equal share of the key's limit. */
 	if (c->is_limited && c->session->account->buffered > KEY_BUFFERS &&
 	    c->buffered > KEY_BUFFERS / c->session->account->nsessions)
@@ -310,12 +336,37 @@ on_probe(struct gate_client *c, const struct bk_gate_frame *f)
 		gate_client_dismiss(c, BK_ENOMEM);
 }
 
+/* The gate does not know the rights of an admitted key while its list is out of date. */
+static bool
+has_unknown_rights(struct gate_client *c)
+{
+	return (!bk_server_conn_has_all_rights(&c->peer) &&
+	    bk_server_conn_peer(&c->peer) == NULL);
+}
+
+bool
+gate_client_must_reconnect(struct gate_client *c)
+{
+	return (has_unknown_rights(c) ||
+	    c->is_limited == bk_server_conn_has_all_rights(&c->peer));
+}
+
+static void
+run_call(struct gate_client *c, struct bk_gate_frame *f, struct bk_bytes bytes)
+{
+	c->gate->calls++;
+	if (c->is_limited) {
+		gate_queue_add(c, f->call, bytes);
+	} else {
+		gate_call_directly(c, f->call);
+		f->call = NULL;
+	}
+}
+
 /* Return false if the frame is out of place. */
 static bool
 handle(struct gate_client *c, struct bk_gate_frame *f, struct bk_bytes bytes)
 {
-	struct bk_meta_call *call = f->call;
-
 	if (c->session == NULL) {
 		if (c->report == NULL && f->type == BK_GATE_HELLO)
 			on_hello(c, f);
@@ -327,25 +378,17 @@ handle(struct gate_client *c, struct bk_gate_frame *f, struct bk_bytes bytes)
 	}
 	c->session->silence = 0;
 	if (f->type == BK_GATE_BYE) {
-		gate_session_end(c->session);
-	} else if (c->is_limited == bk_server_conn_has_all_rights(&c->peer)) {
-		/* The rights have changed. The client resumes its session. */
+		c->is_leaving = true;
+		if (TAILQ_EMPTY(&c->queue))
+			gate_session_end(c->session);
+	} else if (gate_client_must_reconnect(c)) {
 		gate_client_close(c);
 	} else if (f->type == BK_GATE_CALL) {
-		f->call = NULL;
-		gate_call(c, call, bytes);
+		run_call(c, f, bytes);
 	} else {
 		return (f->type == BK_GATE_HEARTBEAT);
 	}
 	return (true);
-}
-
-/* The gate does not know the rights of an admitted key while its list is out of date. */
-static bool
-has_unknown_rights(struct gate_client *c)
-{
-	return (!bk_server_conn_has_all_rights(&c->peer) &&
-	    bk_server_conn_peer(&c->peer) == NULL);
 }
 
 static bool
@@ -385,6 +428,7 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 static void
 on_drained(void *arg)
 {
+	gate_queue_wake(arg);
 	gate_client_update(arg);
 }
 
@@ -431,6 +475,7 @@ serve(void *arg, int fd)
 	c->gate = gate;
 	c->tree = (struct bk_tree){.root = GATE_ROOT};
 	c->accepted = c->touched = bk_clock_coarse();
+	TAILQ_INIT(&c->queue);
 	bk_watches_init(&c->watches);
 	/* The key is not known yet, so the address stands in for it. */
 	if (count_strangers(c) >= MAX(gate->conns.max / 10, 10)) {

@@ -7,8 +7,9 @@
  * connection has its own link, and the session's fence stops earlier links; see zk_link.h.
  *
  * main.c runs the daemon, store.c opens the store, client.c handles connections, and calls.c
- * passes their calls to the store. sessions.c keeps the sessions and each key's use of
- * resources, link.c connects them to ZooKeeper, and revocation.c ends those of revoked keys.
+ * passes their calls to the store. queue.c checks the calls of limited clients, which
+ * request.c holds. sessions.c keeps the sessions and each key's use of resources,
+ * link.c connects them to ZooKeeper, and revocation.c ends those of revoked keys.
  */
 #ifndef GATE_H
 #define GATE_H
@@ -24,6 +25,7 @@
 
 #define GATE_TICK (250 * BK_MS)
 #define GATE_TICKET_MAX 56
+#define GATE_LIMITED_REQUEST_MAX (256 << 10)
 #define GATE_ROOT "/ledgers" /* The root of every bk:// URI. */
 
 /* The sessions of one key, and the resources that they use. */
@@ -32,6 +34,11 @@ struct gate_account {
 	uint8_t key[BK_PUBLIC_KEY]; /* Zero for the peers without a key. */
 	LIST_HEAD(, gate_session) sessions;
 	size_t nsessions, nwatches;
+	size_t
+	    nrequests; /* The calls in queues. They keep this struct allocated. */
+	size_t watches_in_store; /* Calls in the store that may set a watch. */
+	/* The creations of logs that have ever entered the store, and left it. */
+	uint64_t logs_begun, logs_ended;
 	size_t buffered; /* Bytes of requests, responses and cached names. */
 	struct growth
 	    growth; /* The account outlives its sessions until this refills. */
@@ -59,6 +66,37 @@ struct gate_session {
 	enum { SESSION_LIVE, SESSION_ENDED, SESSION_DELETING } state;
 };
 
+/* A call of a limited client, from its arrival until its reply is sent. */
+struct gate_request {
+	TAILQ_ENTRY(gate_request) next;
+	struct gate_client *client;
+	struct gate_account *account;
+	enum {
+		REQUEST_WAITING,
+		REQUEST_CHECKING,
+		REQUEST_CHECKED,
+		REQUEST_IN_STORE,
+		REQUEST_DONE,
+	} state;
+	struct bk_buf frame;
+	struct bk_buf
+	    output; /* The reply, and the events that must follow it. */
+	struct rules_scope scope;
+	size_t lock_bytes; /* See gate_call_ephemeral_bytes(). */
+	bool sets_watch;
+
+	/* The latest check and its results. */
+	struct bk_fiber *fiber;
+	struct bk_meta_call *call;
+	struct rules_verdict verdict;
+	struct growth_claim claim;
+	int64_t checked_at;
+	bool
+	    is_provisional; /* Earlier calls were in the queue when it began. */
+	/* The values of bk_trust_epoch() and of the account's counter at that time. */
+	uint64_t rights_epoch, logs_ended;
+};
+
 struct gate_client {
 	LIST_ENTRY(gate_client) next;
 	struct gate *gate;
@@ -73,13 +111,14 @@ struct gate_client {
 	bool is_closed;
 	bool is_limited; /* The rules apply. */
 	struct rules_peer *rules;
-	/* Prepares the WELCOME, or runs one call of a limited client. */
-	struct bk_fiber *fiber;
-	bool is_busy;              /* That fiber has not finished. */
-	struct bk_buf frame;       /* The frame of that call. */
-	struct growth_claim claim; /* What that call is charged. */
-	struct bk_event step;      /* What that fiber waits for. */
-	bool is_stale;             /* A premise of the call no longer held. */
+	struct bk_fiber *fiber; /* Prepares the WELCOME. */
+	bool is_busy;           /* That fiber has not finished. */
+	struct bk_event step;   /* What that fiber waits for. */
+	TAILQ_HEAD(gate_requests, gate_request) queue;
+	struct bk_timer *waker; /* Advances the queue. */
+	size_t locks_in_store;  /* The lock_bytes of its calls in the store. */
+	bool is_leaving;        /* The session ends once the queue is empty. */
+	bool is_writer;         /* The client is among the gate's writers. */
 	TAILQ_ENTRY(gate_client) next_writer;
 	/* Calls in the store. They keep this struct allocated. */
 	size_t ncalls;
@@ -138,6 +177,8 @@ void gate_store_close(struct gate *gate);
 bool gate_link_read_ticket(struct gate_session *s, struct bk_bytes ticket);
 /* Block while that session is resumed. Start a new one if it has expired. */
 enum bk_status gate_link_open(struct gate_client *c);
+/* Return whether the session's fence already allows for `bytes` more of ephemeral paths. */
+bool gate_link_has_room(const struct gate_session *s, size_t bytes);
 /* Block while the session's fence records `bytes` more of ephemeral paths. Return
  * BK_ETOOBIG if the link has too many. */
 enum bk_status gate_link_reserve(struct gate_session *s, size_t bytes);
@@ -160,6 +201,13 @@ void gate_clients_tick(struct gate *gate);
 /* Free all clients at once, without ending their sessions. */
 void gate_clients_close(struct gate *gate);
 void gate_client_send(struct gate_client *c, const struct bk_gate_frame *f);
+/* Send whole frames to a client that is not closed. */
+void gate_client_send_encoded(struct gate_client *c, struct bk_bytes frames);
+/* Return whether a client that is not closed has too much unsent output. */
+bool gate_client_is_congested(const struct gate_client *c);
+/* Return whether the client's rights have become unknown, limited or unlimited. It then
+ * resumes its session on a new connection. */
+bool gate_client_must_reconnect(struct gate_client *c);
 /* Pause or resume reading, as the client's state requires. This may free a closed
  * client. */
 void gate_client_update(struct gate_client *c);
@@ -174,11 +222,41 @@ void gate_client_log_refusal(struct gate_client *c, const char *why);
 
 /* Functions in calls.c. */
 
-/* Run a CALL that was decoded from `bytes`. This takes ownership of `call`. */
-void gate_call(struct gate_client *c, struct bk_meta_call *call,
-    struct bk_bytes bytes);
-/* Drop the client's watches, and its call if that is not in the store yet. */
+/* Run a call without a check, and send its reply. This takes ownership of `call`. */
+void gate_call_directly(struct gate_client *c, struct bk_meta_call *call);
+/* Give `call` to the store. The callback must decrement c->ncalls. */
+void gate_call_submit(struct gate_client *c, struct bk_meta_call *call,
+    bk_meta_cb *cb, void *arg);
+/* Note the store's result, and describe it in *f. Return false if the client is closed. */
+bool gate_call_reply(struct gate_client *c, const struct bk_meta_call *call,
+    enum bk_status status, const struct bk_meta_reply *reply,
+    struct bk_gate_frame *f);
+/* Return the total path length of the ephemeral nodes that the call creates. */
+size_t gate_call_ephemeral_bytes(const struct bk_meta_call *call);
+/* Drop the client's watches, and stop its calls that are not in the store yet. */
 void gate_calls_cancel(struct gate_client *c);
+
+/* Functions in queue.c. */
+
+/* Queue a limited client's call, which was decoded from `bytes`. */
+void gate_queue_add(struct gate_client *c, const struct bk_meta_call *call,
+    struct bk_bytes bytes);
+
+/* Functions in request.c. */
+
+/* Add a frame to the output of a finished call. */
+void gate_request_append(struct gate_request *r, const struct bk_gate_frame *f);
+/* Discard the check of a call that is not in the store, and refund its growth. */
+void gate_request_withdraw(struct gate_request *r);
+void gate_request_free(struct gate_request *r);
+/* Return the size of the queued calls and replies. */
+size_t gate_queue_bytes(const struct gate_client *c);
+/* Advance the queue from the event loop. */
+void gate_queue_wake(struct gate_client *c);
+/* Add the client to the gate's writers, or remove it. */
+void gate_queue_set_writer(struct gate_client *c, bool is_writer);
+/* Stop the queue of a closed client. The calls stay allocated as long as the client. */
+void gate_queue_cancel(struct gate_client *c);
 
 /* Functions in sessions.c. */
 

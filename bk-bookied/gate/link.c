@@ -216,6 +216,12 @@ gate_link_open(struct gate_client *c)
 	return (BK_OK);
 }
 
+bool
+gate_link_has_room(const struct gate_session *s, size_t bytes)
+{
+	return (*s->zk.ephemeral_bytes + bytes <= s->reserved);
+}
+
 enum bk_status
 gate_link_reserve(struct gate_session *s, size_t bytes)
 {
@@ -226,7 +232,7 @@ gate_link_reserve(struct gate_session *s, size_t bytes)
 	enum bk_status status;
 	char text[24];
 
-	if (needed <= s->reserved)
+	if (gate_link_has_room(s, bytes))
 		return (BK_OK);
 	if (needed > BK_ZK_EPHEMERAL_BYTES)
 		return (BK_ETOOBIG);

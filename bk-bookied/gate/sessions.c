@@ -170,7 +170,7 @@ free_unused_accounts(struct gate *gate, bool is_closing)
 	struct gate_account *a, *next;
 
 	LIST_FOREACH_SAFE(a, &gate->accounts, next, next) {
-		if (LIST_EMPTY(&a->sessions) &&
+		if (LIST_EMPTY(&a->sessions) && a->nrequests == 0 &&
 		    (is_closing || growth_is_refilled(&a->growth))) {
 			LIST_REMOVE(a, next);
 			free(a);

@@ -6,6 +6,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+static void
+record(struct raw *r, const struct bk_gate_frame *f)
+{
+	const char *name = bk_status_name(f->status), *number;
+	size_t n = strlen(r->history);
+
+	if (n + 1 < sizeof(r->history))
+		r->history[n] =
+		    f->type == BK_GATE_EVENT ? '*' : name[*name == 'E'];
+	if (f->type == BK_GATE_EVENT)
+		return;
+	r->nreplies++;
+	if (f->reply.path != NULL &&
+	    (number = strrchr(f->reply.path, '-')) != NULL)
+		r->created = strtoll(number + 1, NULL, 10);
+}
+
 static bool
 on_raw_frame(void *arg, uint8_t *payload, size_t len)
 {
@@ -17,6 +34,8 @@ on_raw_frame(void *arg, uint8_t *payload, size_t len)
 		r->has_news = true;
 		r->status = f.status;
 	}
+	if (f.type == BK_GATE_REPLY || f.type == BK_GATE_EVENT)
+		record(r, &f);
 	if (f.type == BK_GATE_WELCOME) {
 		r->session = f.session;
 		memcpy(r->ticket, f.ticket.data, r->ticket_len = f.ticket.len);

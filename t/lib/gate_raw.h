@@ -13,6 +13,11 @@ struct raw {
 	uint8_t ticket[BK_GATE_TICKET_MAX];
 	size_t ticket_len;
 	enum bk_status status; /* Of the latest REPLY or ERROR. */
+	/* The number of replies, and the first letter of each early status, or '*' for an
+	 * event. An 'E' is left out. */
+	size_t nreplies;
+	char history[16];
+	int64_t created; /* The number at the end of the latest created path. */
 };
 
 /* Connect without a greeting. */

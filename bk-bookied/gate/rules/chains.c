@@ -40,18 +40,23 @@ check_number_of_logs(struct check *k)
 	const struct bk_peer_line *line = bk_server_conn_peer(k->peer->conn);
 	uint32_t limit = bk_rights_limit(&line->rights, BK_MAX_LOGS), n = 0;
 	char path[BK_PATH_MAX + 1];
-	struct bk_node_stat all;
+	struct bk_node_stat all = {};
 	enum bk_status status;
 	struct bk_node names;
 
 	bk_tree_path(k->tree, path, "-bk/names");
 	status = bk_node_exists(k->tree->meta, path, BK_NO_WATCH, &all);
-	if (status != BK_OK || all.nchildren < limit)
-		return (status == BK_ENONODE ? BK_OK : status);
+	if (status != BK_OK && status != BK_ENONODE)
+		return (status);
+	if (all.nchildren < limit) {
+		k->verdict->free_logs = limit - (uint32_t)all.nchildren;
+		return (BK_OK);
+	}
 	status = bk_tree_list(k->tree, "-bk/names", &names);
 	for (size_t i = 0; i < names.nchildren; i++)
 		n += rules_may(k->peer, BK_MAY_ADD, names.children[i]);
 	bk_node_fini(&names);
+	k->verdict->free_logs = limit - n;
 	if (status != BK_OK || n < limit)
 		return (status);
 	(void)snprintf(k->why, RULES_WHY,

@@ -162,16 +162,11 @@ static enum bk_status
 measure(const struct bk_tree *tree, struct bk_meta_call *call,
     struct change *change)
 {
-	struct bk_meta_op op = {BK_OP_SET, call->path, call->data,
-	    call->version, call->node};
+	struct bk_meta_op op = rules_operation_of(call);
 
 	*change = (struct change){.exemption = CLOSES_LEDGER};
 	if (call->kind == BK_META_CALL_MULTI)
 		return (measure_ops(tree, call, call->ops, call->nops, change));
-	if (call->kind == BK_META_CALL_CREATE)
-		op.kind = BK_OP_CREATE;
-	else if (call->kind == BK_META_CALL_REMOVE)
-		op.kind = BK_OP_DELETE;
 	return (measure_ops(tree, call, &op, 1, change));
 }
 

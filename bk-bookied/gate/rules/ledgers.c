@@ -256,6 +256,7 @@ change_unclosed(struct check *k, struct bk_meta_op *op, struct ledger_write *w)
 		bk_ledger_meta_remove_custom(&w->next, BK_PARKED_KEY);
 	if (!closes && !parks && changed == w->asked.nfragments)
 		return (BK_OK);
+	k->verdict->is_perishable = !closes && changed < w->asked.nfragments;
 	if ((status = rules_find_end(k, w, closes, &end)) != BK_OK ||
 	    (status = take_fragments(k, w, changed, &end, &is_moved)) != BK_OK)
 		return (status);

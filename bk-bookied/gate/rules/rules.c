@@ -265,11 +265,10 @@ check_writes(struct check *k)
 }
 
 static enum bk_status
-check_single_write(struct check k, unsigned kind)
+check_single_write(struct check k)
 {
 	struct bk_meta_call *call = k.call;
-	struct bk_meta_op op = {kind, call->path, call->data, call->version,
-	    call->node};
+	struct bk_meta_op op = rules_operation_of(call);
 	enum bk_status status;
 
 	k.ops = &op;
@@ -280,17 +279,12 @@ check_single_write(struct check k, unsigned kind)
 	return (status);
 }
 
-enum bk_status
-rules_check(struct rules_peer *peer, struct bk_meta_call *call,
-    char why[RULES_WHY])
+static enum bk_status
+check_call(struct check k)
 {
-	struct check k = {.peer = peer,
-	    .tree = peer->tree,
-	    .client = peer->client,
-	    .call = call,
-	    .why = why};
+	struct bk_meta_call *call = k.call;
+	struct rules_peer *peer = k.peer;
 
-	rules_trim_logs(peer);
 	if (rules_may(peer, BK_MAY_ADMIN, ""))
 		return (BK_OK);
 	switch (call->kind) {
@@ -301,11 +295,9 @@ rules_check(struct rules_peer *peer, struct bk_meta_call *call,
 	case BK_META_CALL_CHILDREN:
 		return (check_read(&k, call->kind, call->path));
 	case BK_META_CALL_CREATE:
-		return (check_single_write(k, BK_OP_CREATE));
 	case BK_META_CALL_SET:
-		return (check_single_write(k, BK_OP_SET));
 	case BK_META_CALL_REMOVE:
-		return (check_single_write(k, BK_OP_DELETE));
+		return (check_single_write(k));
 	case BK_META_CALL_MULTI:
 		k.ops = call->ops;
 		k.nops = call->nops;
@@ -321,15 +313,26 @@ rules_check(struct rules_peer *peer, struct bk_meta_call *call,
 	}
 }
 
-/* The functions below inspect results. */
-
-static bool
-belongs_to_chain(enum target_kind kind)
+enum bk_status
+rules_check(struct rules_peer *peer, struct bk_meta_call *call,
+    struct rules_verdict *verdict, char why[RULES_WHY])
 {
-	return (kind == TARGET_CHAIN || kind == TARGET_PAGE ||
-	    kind == TARGET_LOCK || kind == TARGET_INDEXES ||
-	    kind == TARGET_WAITER);
+	enum bk_status status;
+
+	*verdict = (struct rules_verdict){};
+	if (peer->nchecks++ == 0)
+		rules_trim_logs(peer);
+	status = check_call((struct check){.peer = peer,
+	    .tree = peer->tree,
+	    .client = peer->client,
+	    .call = call,
+	    .verdict = verdict,
+	    .why = why});
+	peer->nchecks--;
+	return (status);
 }
+
+/* The functions below inspect results. */
 
 static void
 hide_other_logs(struct rules_peer *peer, struct bk_meta_reply *reply)
@@ -393,7 +396,7 @@ rules_allow_event(struct rules_peer *peer, const char *path)
 	struct target t = rules_target(peer->tree, path);
 	const char *log = t.kind == TARGET_NAME ? t.name : NULL;
 
-	if (belongs_to_chain(t.kind))
+	if (rules_is_chain_part(t.kind))
 		log = rules_known_log(peer, t.id);
 	return (log == NULL || sees_all_logs(peer) || rules_may_see(peer, log));
 }

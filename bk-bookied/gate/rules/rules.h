@@ -10,6 +10,7 @@
 
 #include "connect/runtime.h"
 #include "daemon/conn/server_conn.h"
+#include "meta/chain/chain.h"
 #include "meta/store/meta_call.h"
 
 #define RULES_WHY 1000
@@ -28,14 +29,37 @@ void rules_peer_free(struct rules_peer *peer);
 /* Return the bytes of the names that are cached for a peer, which may be NULL. */
 size_t rules_peer_size(const struct rules_peer *peer);
 
+/* What the check of a call depends on, and what the call may change. */
+struct rules_scope {
+	bool is_exclusive; /* The call could not be assigned to one log. */
+	bool reads;
+	char log[BK_NAME_MAX + 1]; /* Empty if no log is involved. */
+	int64_t id;                /* That of a ledger or a new chain, or -1. */
+};
+
+/* This does not block. */
+struct rules_scope rules_scope_of(struct rules_peer *peer,
+    const struct bk_meta_call *call);
+/* Return whether the later of two calls must not be checked before the earlier has ended. */
+bool rules_scopes_conflict(const struct rules_scope *a,
+    const struct rules_scope *b);
+
+/* The conditions on an allowed call that the store cannot check. */
+struct rules_verdict {
+	/* If the call creates a log, the key had room for at least this many. Otherwise 0. */
+	uint32_t free_logs;
+	/* The check relies on the end of a ledger that is not fenced, and so may grow. */
+	bool is_perishable;
+};
+
 /*
  * Return BK_OK if `call` may run, and otherwise the status that the client gets. Text
  * in `why` is logged by the client and by the gate. For
  * a multi, set call->reply.failed to the refused operation.
  *
  * This runs in a fiber and may block. The fiber is cancelled if the connection ends.
- * The calls of one connection are checked one at a time and in order, and a read
- * of the store sees the effect of all earlier ones.
+ * Several calls of a connection may be checked at once, but a read of the store sees the
+ * effect of all earlier calls whose scopes conflict.
  *
  * If the verdict on a write depends on a node, record that with
  * bk_meta_call_require(). If the node changes before the write commits, the write has
@@ -43,7 +67,7 @@ size_t rules_peer_size(const struct rules_peer *peer);
  * versions, and point its data at call->backing, which is freed with the call.
  */
 enum bk_status rules_check(struct rules_peer *peer, struct bk_meta_call *call,
-    char why[RULES_WHY]);
+    struct rules_verdict *verdict, char why[RULES_WHY]);
 
 /* Inspect the result of a call that has succeeded. This must not block. It may hide
  * names in reply->children. It only reorders the array, whose owner frees each name. */

@@ -14,6 +14,7 @@ struct rules_peer {
 	struct known_log *logs; /* The names of chains, by id. */
 	size_t log_bytes;       /* Their size. */
 	size_t nvisible; /* The number of names that the last search found. */
+	size_t nchecks; /* The checks in progress, which rely on those names. */
 	/* The ids that this connection has generated and not yet used. */
 	int64_t *drawn;
 	size_t ndrawn;
@@ -59,6 +60,7 @@ struct check {
 	const struct bk_tree *tree;
 	struct bk_client *client;
 	struct bk_meta_call *call;
+	struct rules_verdict *verdict;
 	char *why;
 	/* The call's writes. A single write is presented like a multi. */
 	struct bk_meta_op *ops;
@@ -72,6 +74,10 @@ struct check {
 
 /* target.c */
 struct target rules_target(const struct bk_tree *tree, const char *path);
+/* Return whether the `id` of this kind is that of a chain. */
+bool rules_is_chain_part(enum target_kind kind);
+/* Present a call other than a multi as an operation. A read becomes BK_OP_CHECK. */
+struct bk_meta_op rules_operation_of(const struct bk_meta_call *call);
 
 /* access.c: the rights of a peer, and the cached names of its chains. */
 

@@ -188,3 +188,24 @@ rules_target(const struct bk_tree *tree, const char *path)
 	}
 	return (find_ledger_node(tree, path, rest));
 }
+
+bool
+rules_is_chain_part(enum target_kind kind)
+{
+	return (kind >= TARGET_CHAIN && kind <= TARGET_WAITER);
+}
+
+struct bk_meta_op
+rules_operation_of(const struct bk_meta_call *call)
+{
+	struct bk_meta_op op = {BK_OP_SET, call->path, call->data,
+	    call->version, call->node};
+
+	if (bk_meta_call_reads(call))
+		op.kind = BK_OP_CHECK;
+	else if (call->kind == BK_META_CALL_CREATE)
+		op.kind = BK_OP_CREATE;
+	else if (call->kind == BK_META_CALL_REMOVE)
+		op.kind = BK_OP_DELETE;
+	return (op);
+}

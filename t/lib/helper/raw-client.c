@@ -9,6 +9,7 @@
  *   get PATH, exists PATH, list PATH, id
  *   create PATH DATA, ephemeral PATH DATA, set PATH DATA, delete PATH
  *   begin, commit          send the writes in between as one multi
+ *   hold, release          send the reads, writes and multis in between without waiting
  *   append CHAIN LEDGER    list a ledger as a writer does
  *
  * The DATA "." is the ledger that the following commands load and edit. They print nothing:
@@ -26,6 +27,7 @@
 #include "connect/runtime.h"
 #include "meta/chain/chain.h"
 #include "meta/ledger/tree.h"
+#include "meta/store/meta_queue.h"
 #include "wire/bookie/batch.h"
 
 #include <err.h>
@@ -43,6 +45,9 @@ static int64_t drawn = -1;
 
 static struct bk_buf words[WORDS_MAX];
 static size_t nwords;
+
+static bool is_holding;
+static struct bk_meta_calls held = STAILQ_HEAD_INITIALIZER(held);
 
 static bool in_multi;
 static size_t nops;
@@ -128,42 +133,89 @@ print_status(enum bk_status status)
 /* The functions below send requests to the gate. */
 
 static void
+print_reply(void *, enum bk_status status, const struct bk_meta_reply *reply)
+{
+	struct bk_buf text = {};
+
+	for (size_t i = 0; i < reply->nchildren; i++)
+		(void)bk_buf_printf(&text, "%s,", reply->children[i]);
+	print_result(status,
+	    reply->nchildren > 0 ? bk_buf_content(&text) : reply->data);
+	bk_buf_fini(&text);
+}
+
+static void
+hold(void)
+{
+	is_holding = true;
+}
+
+static void
+on_last_reply(void *done, enum bk_status status,
+    const struct bk_meta_reply *reply)
+{
+	print_reply(nullptr, status, reply);
+	bk_event_signal(done);
+}
+
+static void
+release(void)
+{
+	struct bk_event done = {.occurred = STAILQ_EMPTY(&held)};
+	struct bk_meta_call *call;
+
+	is_holding = false;
+	while ((call = STAILQ_FIRST(&held)) != nullptr) {
+		STAILQ_REMOVE_HEAD(&held, next);
+		call->cb = STAILQ_EMPTY(&held) ? on_last_reply : print_reply;
+		call->arg = &done;
+		bk_meta_queue_submit(s->meta, call);
+	}
+	(void)bk_event_wait(s->env, &done, BK_FOREVER);
+}
+
+static void
+send_call(struct bk_meta_call *call)
+{
+	if (call == nullptr)
+		errx(1, "out of memory");
+	STAILQ_INSERT_TAIL(&held, call, next);
+	if (!is_holding)
+		release();
+}
+
+static void
 read_node(void)
 {
+	enum bk_meta_call_kind kind = BK_META_CALL_GET;
 	char path[BK_PATH_MAX + 1];
-	struct bk_node node = {0};
-	struct bk_buf text = {0};
-	enum bk_status status;
 
 	find_path(path);
-	if (is(0, "exists"))
-		status = bk_node_exists(s->meta, path, BK_NO_WATCH, NULL);
-	else if (is(0, "list"))
-		status = bk_node_children(s->meta, path, BK_NO_WATCH, &node);
-	else
-		status = bk_node_get(s->meta, path, BK_NO_WATCH, &node);
-	for (size_t i = 0; i < node.nchildren; i++)
-		(void)bk_buf_printf(&text, "%s,", node.children[i]);
-	print_result(status, is(0, "list") ? bk_buf_content(&text) : node.data);
-	bk_buf_fini(&text);
-	bk_node_fini(&node);
+	if (!is(0, "get"))
+		kind =
+		    is(0, "list") ? BK_META_CALL_CHILDREN : BK_META_CALL_EXISTS;
+	send_call(bk_meta_call_new(kind, path, (struct bk_bytes){}, nullptr,
+	    nullptr));
 }
 
 static void
 commit(void)
 {
-	const struct bk_meta_op *op = ops;
+	static const enum bk_meta_call_kind kinds[] = {[BK_OP_CREATE] =
+							   BK_META_CALL_CREATE,
+	    [BK_OP_SET] = BK_META_CALL_SET,
+	    [BK_OP_DELETE] = BK_META_CALL_REMOVE};
+	struct bk_meta_call *call = in_multi ?
+	    bk_meta_call_new_multi(ops, nops, nullptr, nullptr) :
+	    bk_meta_call_new(kinds[ops->kind], ops->path, ops->data, nullptr,
+		nullptr);
 
-	if (in_multi)
-		print_status(bk_node_multi(s->meta, ops, nops, NULL));
-	else if (op->kind == BK_OP_CREATE)
-		print_status(bk_node_create(s->meta, op->path, op->data,
-		    op->node, NULL));
-	else if (op->kind == BK_OP_SET)
-		print_status(bk_node_set(s->meta, op->path, op->data,
-		    op->version, NULL));
-	else
-		print_status(bk_node_remove(s->meta, op->path, op->version));
+	if (call != nullptr && !in_multi) {
+		call->version = ops->version;
+		call->node =
+		    ops->kind == BK_OP_CREATE ? ops->node : BK_NODE_PERSISTENT;
+	}
+	send_call(call);
 	in_multi = false;
 	nops = 0;
 }
@@ -360,9 +412,10 @@ static const struct {
 } commands[] = {{"get", read_node}, {"exists", read_node}, {"list", read_node},
     {"create", write_node}, {"ephemeral", write_node}, {"set", write_node},
     {"delete", write_node}, {"begin", begin}, {"commit", commit},
-    {"id", draw_id}, {"append", append}, {"load", load}, {"field", set_field},
-    {"key", set_key}, {"fragment", set_fragment}, {"add", ask_bookie},
-    {"lac", ask_bookie}, {"read", ask_bookie}, {NULL, NULL}};
+    {"hold", hold}, {"release", release}, {"id", draw_id}, {"append", append},
+    {"load", load}, {"field", set_field}, {"key", set_key},
+    {"fragment", set_fragment}, {"add", ask_bookie}, {"lac", ask_bookie},
+    {"read", ask_bookie}, {NULL, NULL}};
 
 int
 main(int argc, char **argv)

@@ -1,5 +1,6 @@
 """The machine web sends random raw operations, between the runs of honest writers.
 
+Some operations form bursts, whose calls are in flight together.
 The checker knows nothing of the rules. It reads every log as the server, in full and for
 random periods. The logs of db must be as their writers left them. Each log of web must
 begin with whatever any earlier reading has shown, and no response may reveal data of db.
@@ -13,6 +14,7 @@ import subprocess
 import sys
 import time
 from collections import Counter
+from collections.abc import Callable
 
 from aftermath import check_aftermath
 from process import Failure, attempt, output_of, step
@@ -24,9 +26,12 @@ OPTIONS: dict[str, list[str]] = {
     "app": [], "parked": ["--reuse-ledger"], "unsorted": ["--line-time"]}
 KEYS = ("bk.times", "bk.parked", "bk.earlier", "bk.outliers", "bk.closed.at", "bk.copied",
         "bk.lost", "bk.lag", "bk.line-times", "bk.run", "bk.name", "bk.chain", "bk.claim")
+PIPELINED = ("get", "list", "create", "set", "delete", "commit")
 DAY_MS = 86_400_000
 
 Entry = tuple[str, int]  # The text, and its time in Unix seconds.
+Accepts = Callable[[str, str], bool]  # Judges the status and the data of a response.
+Call = tuple[tuple[str, ...], Accepts | None]
 
 
 class RawClient:
@@ -40,8 +45,15 @@ class RawClient:
 
     def send(self, *commands: str) -> tuple[str, str]:
         """Only the last command may have a response. Return its status and data."""
-        assert self.child.stdin is not None and self.child.stdout is not None
+        self.post(*commands)
+        return self.receive(commands)
+
+    def post(self, *commands: str) -> None:
+        assert self.child.stdin is not None
         print(*commands, sep="\n", file=self.child.stdin, flush=True)
+
+    def receive(self, commands: tuple[str, ...]) -> tuple[str, str]:
+        assert self.child.stdout is not None
         status, _, data = self.child.stdout.readline().rstrip("\n").partition(" ")
         if not status:
             raise Failure(f"the raw client exited at {commands}")
@@ -82,14 +94,26 @@ class Intruder:
         self.rng = rng
         self.client, self.server = RawClient("web"), RawClient("server")
         self.allowed = 0
+        # During a burst, the calls whose responses are outstanding.
+        self.held: list[Call] | None = None
 
-    def send(self, *commands: str) -> tuple[str, str]:
-        status, data = self.client.send(*commands)
+    def send(self, *commands: str, accepts: Accepts | None = None) -> tuple[str, str]:
+        self.client.post(*commands)
+        if self.held is None or commands[-1].split()[0] not in PIPELINED:
+            return self.receive(commands, accepts)
+        self.held.append((commands, accepts))
+        return "HELD", ""
+
+    def receive(self, commands: tuple[str, ...],
+                accepts: Accepts | None) -> tuple[str, str]:
+        status, data = self.client.receive(commands)
         step(f"{'; '.join(commands)}: {status}")
         # A cookie names the random directory of the test.
         revealed = data.replace(os.getcwd(), "")
         if ".db" in revealed or "secret" in revealed:
             raise Failure(f"a response reveals {data}")
+        if accepts is not None and not accepts(status, data):
+            raise Failure(f"{commands} got {status} {data}")
         self.allowed += status == "OK"
         return status, data
 
@@ -99,7 +123,7 @@ class Intruder:
         self.chain = self.server.send(f"get -bk/names/{self.log}")[1]
         self.ledgers = output_of("bk-ledger", "list", "-o", "%l\\n", self.log).split()
         self.template = output_of("bk-ledger", "list", "-o", "%l\\n", OWN[0]).split()[0]
-        self.client.send(f"load {self.template}", "exists /LAYOUT")
+        self.client.post(f"load {self.template}")
 
     def ledger(self) -> str:
         return self.rng.choice(self.ledgers + self.ledgers[-1:] * len(self.ledgers) * 2)
@@ -146,8 +170,20 @@ class Intruder:
                   f"field state {self.rng.choice([1, 1, 3])}", "key bk.stop",
                   *self.edits(), f"create {new} .")
         listed = self.rng.choice([new, new, new, self.template, self.ledger()])
-        if self.send(f"append {self.chain} {listed}")[0] == "OK":
+        if self.held is not None:
+            self.hold_append(listed)
+        elif self.send(f"append {self.chain} {listed}")[0] == "OK":
             self.ledgers.append(listed)
+
+    def hold_append(self, ledger: str) -> None:
+        """The command "append" would wait for its reads and its write."""
+        chain = f"-bk/chains/{self.chain}"
+        page = f"{chain}/p0000000000"
+        record = re.sub(r"(?<=\\ncount\\s)\d+", lambda count: str(int(count[0]) + 1),
+                        self.server.send(f"get {chain}")[1])
+        listing = self.server.send(f"get {page}")[1]
+        self.send("begin", f"set {chain} {record}", f"set {page} {listing}{ledger}\\n",
+                  "commit")
 
     def add_entries(self) -> None:
         ledger = self.ledger()
@@ -179,13 +215,35 @@ class Intruder:
             self.ledger(), chain, f"{chain}/p0000000000", f"-bk/names/{self.log}",
             "-bk/names", "-bk/chains", "/00/0000", f"/cookies/{os.environ['BOOKIE']}"])
         verb = self.rng.choice(["get", "list", "delete", "set", "create"])
-        status = self.send(f"{verb} {path} 1")[0]
-        if status == "OK" and self.log in FOREIGN and path.startswith(chain):
-            raise Failure(f"{verb} {path} was allowed")
+        is_foreign = self.log in FOREIGN and path.startswith(chain)
+        self.send(f"{verb} {path} 1",
+                  accepts=lambda status, _: status != "OK" or not is_foreign)
+
+    def read_name(self) -> None:
+        """The response shows whether the replies keep their order."""
+        wanted = ("OK", self.chain) if self.log in OWN else ("EACCESS", "")
+        self.send(f"get -bk/names/{self.log}", accepts=lambda *got: got == wanted)
 
     def act(self) -> None:
         self.rng.choice([self.change_ledger, self.close_ledger, self.append_ledger,
                          self.add_entries, self.edit_chain, self.touch_node])()
+
+    def burst(self) -> set[str]:
+        """Send the calls for several logs at once, and return those logs."""
+        logs = set()
+        self.held = []
+        self.client.post("hold")
+        for _ in range(4):
+            self.survey()
+            logs.add(self.log)
+            for _ in range(self.rng.randrange(1, 4)):
+                self.act()
+            self.read_name()
+        held, self.held = self.held, None
+        self.client.post("release")
+        for commands, accepts in held:
+            self.receive(commands, accepts)
+        return logs
 
 
 def write(log: str, rng: random.Random, episode: int) -> list[str]:
@@ -218,6 +276,8 @@ def scenario(seed: int, episodes: int) -> None:
         checker.check(log, write(log, rng, 0))
     first_limits = limits(intruder.server)
     for episode in range(1, episodes + 1):
+        for log in sorted(intruder.burst()):
+            checker.check(log, [])
         intruder.survey()
         for _ in range(4):
             for _ in range(3):

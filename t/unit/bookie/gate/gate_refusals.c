@@ -1,140 +1,8 @@
-/*
- * gate_refusals.c - tests what a gate refuses apart from its rules. The gate runs in this
- * process, so the test decides when time passes and rights change. files: in memory
- */
-#include "bk-bookied/gate/gate.h"
-#include "meta/store/node.h"
-#include "t/lib/gate_process.h"
-#include "t/lib/gate_raw.h"
-#include "t/lib/tap.h"
-#include "t/lib/test_dir.h"
+/* gate_refusals.c - tests what a gate refuses apart from its rules. files: in memory */
+#include "t/lib/fixtures/local_gate.h"
 
-#include <err.h>
-#include <netinet/in.h>
-#include <signal.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
-#define LIMIT (60 * BK_SECOND)
 #define MANY (64 << 20)
 #define NAME GATE_ROOT "-bk/names/shared"
-#define ID GATE_ROOT "/idgen/ID-"
-/* Run the loop until the condition holds, or for too long. */
-#define AWAIT(condition) \
-	for (int64_t end = bk_clock_now() + LIMIT; \
-	     !(condition) && bk_clock_now() < end;) \
-	(void)bk_sleep(gate.store->env, BK_MS)
-
-static struct gate_process files;
-static struct gate_options options = {.max_connections = 100, .servers = ""};
-static struct gate gate = {.options = &options, .lock = -1};
-static struct bk_trust *full, *machine;
-static struct bk_timer *acceptor;
-static int listener, port;
-
-/* The key source, which knows only the key of `machine`. */
-static struct bk_peer_line admitted = {.name = (char[]){"web"}};
-static bool is_admitted = true;
-static enum bk_absence absence = BK_KEY_UNDECIDED;
-
-static const struct bk_peer_line *
-find_admitted(void *, const uint8_t *)
-{
-	return (is_admitted ? &admitted : NULL);
-}
-
-static enum bk_absence
-why_absent(void *, const uint8_t *)
-{
-	return (absence);
-}
-
-static void
-on_connected(void *, const uint8_t *)
-{
-}
-
-/* This changes the rights in place, so the connections stay open. */
-static void
-grant(const char *rights)
-{
-	const char *mistake;
-	char text[100];
-
-	(void)snprintf(text, sizeof(text), "%s", rights);
-	bk_rights_fini(&admitted.rights);
-	if (bk_rights_parse_for(&admitted.rights, "web", text, &mistake) == -1)
-		errx(1, "invalid rights: %s", rights);
-}
-
-static void
-accept_clients(void *)
-{
-	for (int fd; (fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK)) != -1;)
-		(void)bk_conn_set_adopt(&gate.conns, fd);
-	bk_timer_set(acceptor, BK_MS);
-}
-
-static void
-open_as(struct raw *r, const char *rights, const struct raw *earlier)
-{
-	grant(rights);
-	raw_open(r, gate.loop, port, machine, 2, earlier);
-}
-
-static void
-hang_up(struct raw *r)
-{
-	bk_dialer_close(&r->dialer);
-}
-
-static void
-end_sessions(void)
-{
-	AWAIT(LIST_EMPTY(&gate.clients));
-	for (int64_t t = 0; t <= 3 * BK_SECOND; t += GATE_TICK)
-		gate_sessions_tick(&gate);
-	is_int(gate.nsessions, 0, "silent sessions expire");
-}
-
-/* Return the status of the response, or BK_EUNREACHABLE if the connection ends first. */
-static enum bk_status
-response(struct raw *r)
-{
-	r->status = BK_EUNREACHABLE;
-	(void)raw_await(r);
-	return (r->status);
-}
-
-static enum bk_status
-exchange(struct raw *r, struct bk_gate_frame f)
-{
-	raw_send(r, &f);
-	return (response(r));
-}
-
-static enum bk_status
-call(struct raw *r, struct bk_meta_call c)
-{
-	c.version = BK_ANY_VERSION;
-	return (exchange(r, (struct bk_gate_frame){BK_GATE_CALL, .call = &c}));
-}
-
-static enum bk_status
-create(struct raw *r, const char *path)
-{
-	raw_create(r, path, BK_NODE_PERSISTENT);
-	return (response(r));
-}
-
-static enum bk_status
-watch(struct raw *r, const char *path)
-{
-	return (call(r,
-	    (struct bk_meta_call){.kind = BK_META_CALL_EXISTS,
-		.path = path,
-		.watch.fn = bk_gate_wants_watch}));
-}
 
 static void
 test_probes(void)
@@ -417,47 +285,10 @@ test_strangers(void)
 		(void)close(fds[i]);
 }
 
-static struct bk_trust *
-start_gate(void)
-{
-	static const struct bk_key_source source = {find_admitted, why_absent,
-	    on_connected, NULL};
-	struct sockaddr_in at = {AF_INET,
-	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	struct bk_trust *trust = gate_process_trust("full");
-	socklen_t len = sizeof(at);
-
-	bk_common.cluster = files.store;
-	bk_common.config = "/dev/null";
-	bk_trust_set_source(trust, &source);
-	listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	if (bind(listener, (struct sockaddr *)&at, len) == -1 ||
-	    listen(listener, 20) == -1 ||
-	    getsockname(listener, (struct sockaddr *)&at, &len) == -1 ||
-	    gate_store_open(&gate, "127.0.0.1:1") != 0 ||
-	    gate_sessions_init(&gate) == -1 ||
-	    gate_clients_init(&gate, trust) == -1)
-		err(1, "cannot start the gate");
-	port = ntohs(at.sin_port);
-	acceptor = bk_timer_new(gate.loop, accept_clients, NULL);
-	accept_clients(NULL);
-	return (trust);
-}
-
 int
 main(void)
 {
-	char key[sizeof(files.dir) + 10];
-	struct bk_trust *trust;
-
-	bk_log_init("gate_refusals", BK_LOG_ERROR, true);
-	gate_process_init(&files, "");
-	gate_process_stop(&files, SIGTERM);
-	(void)snprintf(key, sizeof(key), "%s/machine", files.dir);
-	(void)bk_identity_create(key, &(struct bk_identity){0});
-	full = gate_process_trust("full");
-	machine = gate_process_trust("machine");
-	trust = start_gate();
+	start_gate("gate_refusals");
 	test_probes();
 	test_order();
 	test_changed_rights();
@@ -468,14 +299,6 @@ main(void)
 	test_zookeeper_sessions();
 	test_revocation();
 	test_strangers();
-	bk_timer_free(acceptor);
-	gate_clients_close(&gate);
-	bk_conn_set_fini(&gate.conns);
-	gate_store_close(&gate);
-	bk_rights_fini(&admitted.rights);
-	bk_trust_close(trust);
-	bk_trust_close(full);
-	bk_trust_close(machine);
-	test_dir_remove(files.dir);
+	stop_gate();
 	return (tap_done());
 }

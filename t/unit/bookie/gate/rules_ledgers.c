@@ -100,6 +100,11 @@ static const struct rules_case cases[] = {
 	    OPEN MOVED(4) "set 12 . > EACCESS",
 	    OPEN MOVED(3) "!set 12 .; fragment 1; set 12 . > EACCESS",
 	    OPEN MOVED(3) "!set 12 .; fragment 0 0 b3:3181 b1:3181; set 12 . > EACCESS"}},
+	{"only a new fragment of an unfenced ledger has a perishable verdict", {
+	    OPEN MOVED(3) "set 12 .; perishable",
+	    OPEN MOVED(3) NOTE(3) "set 12 .; perishable",
+	    OPEN NOTE(3) "set 12 .; lasting",
+	    OPEN CLOSED(2) MOVED(3) "set 12 .; lasting"}},
 	{"a ledger is parked only at its confirmed end", {
 	    OPEN NOTE(3) "set 12 .; stored 12 bk.parked 1,3,3,1000,3000,1,5000",
 	    OPEN NOTE(2) "set 12 . > EACCESS",
