@@ -1,4 +1,4 @@
-/* client.c - a connection to the gate: its greeting, its heartbeats and its buffers. */
+/* client.c - accepts the gate's connections, and handles their frames and heartbeats. */
 #include "bk-bookied/gate/gate.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
@@ -14,179 +14,6 @@
  * has room for the encrypted batch that begins with the HELLO. */
 #define HELLO_TIMEOUT (30 * BK_SECOND)
 #define HELLO_INPUT ((size_t)72 << 10)
-/* Reading pauses while a client has this many calls in the store, or this much output. */
-#define CALLS_MAX 1024
-#define OUTPUT_HIGH ((size_t)256 << 10)
-/* A closed connection still sends this much, which suffices for an explanation. */
-#define CLOSING_OUTPUT 4096
-/* The most bytes that the connections of one limited key may have in buffers. */
-#define KEY_BUFFERS ((size_t)32 << 20)
-/* While a limited key has this many calls in queues, each connection may queue only one. */
-#define KEY_REQUESTS 128
-
-enum { PAUSE_BUSY = 1, PAUSE_OUTPUT = 2 };
-
-void
-gate_client_log_refusal(struct gate_client *c, const char *why)
-{
-	c->gate->refusals++;
-	bk_log_ratelimited(&c->gate->refusal_log, bk_clock_now(),
-	    BK_LOG_WARNING, "refused a request from %s: %s", c->peer.name, why);
-}
-
-uint32_t
-gate_client_limit(struct gate_client *c, enum bk_key_limit limit)
-{
-	const struct bk_peer_line *line = bk_server_conn_peer(&c->peer);
-
-	return (
-	    line != NULL ? bk_rights_limit(&line->rights, limit) : UINT32_MAX);
-}
-
-static void
-set_buffered(struct gate_client *c, size_t bytes)
-{
-	c->session->account->buffered += bytes - c->buffered;
-	c->buffered = bytes;
-}
-
-/* Release everything but the connection. */
-static void
-detach(struct gate_client *c)
-{
-	if (c->is_closed)
-		return;
-	c->is_closed = true;
-	gate_report_cancel(c->report);
-	if (c->session == NULL)
-		return;
-	gate_calls_cancel(c);
-	set_buffered(c, 0);
-	gate_session_detach(c->session);
-	c->session = NULL;
-}
-
-void
-gate_client_close(struct gate_client *c)
-{
-	if (c->is_closed)
-		return;
-	detach(c);
-	if (bk_conn_queued(c->peer.conn) > CLOSING_OUTPUT)
-		bk_conn_abort(c->peer.conn);
-	else
-		bk_conn_finish(c->peer.conn);
-}
-
-void
-gate_client_send(struct gate_client *c, const struct bk_gate_frame *f)
-{
-	if (c->is_closed)
-		return;
-	c->spoke = bk_clock_coarse();
-	if (bk_gate_encode(f, bk_conn_out(c->peer.conn)) == -1)
-		gate_client_close(c);
-	else
-		bk_conn_flush(c->peer.conn);
-}
-
-void
-gate_client_send_encoded(struct gate_client *c, struct bk_bytes frames)
-{
-	c->spoke = bk_clock_coarse();
-	if (bk_buf_put(bk_conn_out(c->peer.conn), frames.data, frames.len) ==
-	    -1)
-		gate_client_close(c);
-	else
-		bk_conn_flush(c->peer.conn);
-}
-
-/* Close the connection with an explanation. */
-static void
-send_error(struct gate_client *c, enum bk_status status, const char *why)
-{
-	gate_client_send(c,
-	    &(struct bk_gate_frame){.type = BK_GATE_ERROR,
-		.status = status,
-		.why = why});
-	gate_client_close(c);
-}
-
-static void
-refuse(struct gate_client *c, enum bk_status status, const char *why)
-{
-	gate_client_log_refusal(c, why);
-	send_error(c, status, why);
-}
-
-void
-gate_client_dismiss(struct gate_client *c, enum bk_status status)
-{
-	struct gate *gate = c->gate;
-	bool is_outage =
-	    gate->host == 0; /* The gate has lost its own session too. */
-	const char *why;
-
-	if (gate->is_embedded || c->session == NULL) {
-		send_error(c, BK_ESTORE, bk_status_text(status));
-		return;
-	}
-	/* A call may fail before its link has noticed why. */
-	if (*(why = c->session->zk.failure) == '\0')
-		why = bk_status_text(status);
-	if (status != BK_ECANCELED)
-		bk_log_ratelimited(is_outage ? &gate->outage_log :
-					       &gate->link_log,
-		    bk_clock_now(), is_outage ? BK_LOG_INFO : BK_LOG_WARNING,
-		    "the gate cannot serve %s: %s", c->peer.name, why);
-	send_error(c, bk_response_lost(status) ? BK_EUNREACHABLE : BK_ESTORE,
-	    why);
-}
-
-static void
-free_client(struct gate_client *c)
-{
-	struct gate_request *r, *next;
-
-	TAILQ_FOREACH_SAFE(r, &c->queue, next, next)
-		gate_request_free(r);
-	bk_conn_set_remove(&c->gate->conns);
-	LIST_REMOVE(c, next);
-	free(c);
-}
-
-bool
-gate_client_is_congested(const struct gate_client *c)
-{
-	return (bk_conn_queued(c->peer.conn) > OUTPUT_HIGH);
-}
-
-void
-gate_client_update(struct gate_client *c)
-{
-	struct bk_conn *conn = c->peer.conn;
-	size_t queued = gate_queue_bytes(c);
-	bool is_full;
-
-	if (conn == NULL && c->ncalls == 0)
-		free_client(c);
-	if (conn == NULL || c->session == NULL)
-		return;
-	is_full = c->ncalls >= CALLS_MAX || queued > GATE_LIMITED_REQUEST_MAX ||
-	    (queued > 0 && c->session->account->nrequests >= KEY_REQUESTS);
-	set_buffered(c,
-	    bk_conn_queued(conn) + bk_conn_unread(conn) + queued +
-		rules_peer_size(c->rules));
-	bk_server_conn_pause(&c->peer, PAUSE_BUSY,
-	    c->is_busy || c->is_leaving || is_full);
-	bk_server_conn_pause(&c->peer, PAUSE_OUTPUT,
-	    gate_client_is_congested(c));
-	/* Close only the connections that exceed an equal share of the key's limit. */
-	if (c->is_limited && c->session->account->buffered > KEY_BUFFERS &&
-	    c->buffered > KEY_BUFFERS / c->session->account->nsessions)
-		refuse(c, BK_ETOOMANY,
-		    "the connections of this key hold too much data in the gate");
-}
 
 enum { INSTANCE, COOKIES, LOADING, RETENTION, WELCOME_NODES };
 
@@ -301,13 +128,13 @@ on_hello(struct gate_client *c, const struct bk_gate_frame *f)
 		    "this key has reached its limit of sessions; stop some of its "
 		    "programs, or give it more than max-sessions=%" PRIu32,
 		    gate_client_limit(c, BK_MAX_SESSIONS));
-		refuse(c, status, why);
+		gate_client_refuse(c, status, why);
 	} else if (status == BK_ESESSION) {
-		refuse(c, status,
+		gate_client_refuse(c, status,
 		    "the ticket of the session was issued to another key, or by a "
 		    "gate with another key");
 	} else if (status != BK_OK) {
-		refuse(c, BK_ESTORE, bk_status_text(status));
+		gate_client_refuse(c, BK_ESTORE, bk_status_text(status));
 	}
 }
 
@@ -330,25 +157,11 @@ on_probe(struct gate_client *c, const struct bk_gate_frame *f)
 	const struct bk_bytes any = {0};
 
 	if (!bk_server_conn_has_right(&c->peer, BK_MAY_MONITOR, any))
-		refuse(c, BK_EACCESS, "this key lacks the right 'monitor'");
+		gate_client_refuse(c, BK_EACCESS,
+		    "this key lacks the right 'monitor'");
 	else if ((c->report = gate_report_new(c->gate->loop, bk_common.cluster,
 		      f, on_report, c)) == NULL)
 		gate_client_dismiss(c, BK_ENOMEM);
-}
-
-/* The gate does not know the rights of an admitted key while its list is out of date. */
-static bool
-has_unknown_rights(struct gate_client *c)
-{
-	return (!bk_server_conn_has_all_rights(&c->peer) &&
-	    bk_server_conn_peer(&c->peer) == NULL);
-}
-
-bool
-gate_client_must_reconnect(struct gate_client *c)
-{
-	return (has_unknown_rights(c) ||
-	    c->is_limited == bk_server_conn_has_all_rights(&c->peer));
 }
 
 static void
@@ -399,15 +212,15 @@ on_frame(void *arg, uint8_t *payload, size_t len)
 	struct bk_gate_frame f;
 	enum bk_status status;
 
-	if (has_unknown_rights(c))
+	if (gate_client_has_unknown_rights(c))
 		gate_client_close(c);
 	if (c->is_closed)
 		return (false);
 	status = bk_gate_decode(bytes, &f);
 	if (status == BK_ENOMEM)
-		refuse(c, BK_ESTORE, bk_status_text(status));
+		gate_client_refuse(c, BK_ESTORE, bk_status_text(status));
 	else if (status != BK_OK || !handle(c, &f, bytes))
-		refuse(c, BK_EPROTO, "invalid request");
+		gate_client_refuse(c, BK_EPROTO, "invalid request");
 	bk_gate_frame_fini(&f);
 	gate_client_update(c);
 	return (!c->is_closed);
@@ -421,7 +234,7 @@ on_input_over(void *arg, enum bk_conn_end why, const char *what)
 	(void)what;
 	if (why != BK_CONN_OVERSIZE || c->is_closed)
 		return (false);
-	refuse(c, BK_ETOOBIG, "the request is larger than 1 MB");
+	gate_client_refuse(c, BK_ETOOBIG, "the request is larger than 1 MB");
 	return (true);
 }
 
@@ -438,7 +251,7 @@ on_end(void *arg, enum bk_conn_end why, const char *what)
 	struct gate_client *c = arg;
 
 	bk_server_conn_log_end(&c->peer, why, what);
-	detach(c);
+	gate_client_detach(c);
 	bk_conn_free(c->peer.conn);
 	c->peer.conn = NULL;
 	gate_client_update(c);
@@ -480,7 +293,7 @@ serve(void *arg, int fd)
 	/* The key is not known yet, so the address stands in for it. */
 	if (count_strangers(c) >= MAX(gate->conns.max / 10, 10)) {
 		gate_client_log_refusal(c, "too many unfinished handshakes");
-		detach(c);
+		gate_client_detach(c);
 		bk_conn_abort(c->peer.conn);
 	}
 	LIST_INSERT_HEAD(&gate->clients, c, next);
@@ -494,7 +307,7 @@ shows_life(struct gate_client *c)
 {
 	uint64_t before = c->delivered;
 
-	if ((c->peer.paused & PAUSE_OUTPUT) == 0)
+	if ((c->peer.paused & GATE_PAUSE_OUTPUT) == 0)
 		return (c->peer.paused != 0 ||
 		    bk_conn_silence(c->peer.conn) < c->session->timeout / 4);
 	c->delivered = bk_conn_progress(c->peer.conn).delivered;
@@ -593,7 +406,7 @@ gate_clients_init(struct gate *gate, struct bk_trust *trust)
 	    .trust = trust,
 	    .envelope = &bk_gate_envelope,
 	    .config = {.max_frame = BK_GATE_REQUEST_MAX,
-		.out_high = OUTPUT_HIGH},
+		.out_high = GATE_OUTPUT_HIGH},
 	    .events = &events,
 	    .serve = serve,
 	    .arg = gate,

@@ -6,10 +6,18 @@
  * order of their submission, and a closed client submits nothing more. With ZooKeeper, each
  * connection has its own link, and the session's fence stops earlier links; see zk_link.h.
  *
- * main.c runs the daemon, store.c opens the store, client.c handles connections, and calls.c
- * passes their calls to the store. queue.c checks the calls of limited clients, which
- * request.c holds. sessions.c keeps the sessions and each key's use of resources,
- * link.c connects them to ZooKeeper, and revocation.c ends those of revoked keys.
+ * Each of these files calls only later ones:
+ *
+ *   main.c        runs the daemon
+ *   store.c       opens the store
+ *   client.c      accepts connections, and handles their frames
+ *   revocation.c  ends the sessions of revoked keys
+ *   queue.c       checks the calls of limited clients
+ *   calls.c       passes calls to the store
+ *   sessions.c    keeps the sessions, and each key's use of resources
+ *   link.c        connects sessions to ZooKeeper
+ *   connection.c  sends frames, and closes connections
+ *   request.c     holds the calls of limited clients
  */
 #ifndef GATE_H
 #define GATE_H
@@ -26,7 +34,11 @@
 #define GATE_TICK (250 * BK_MS)
 #define GATE_TICKET_MAX 56
 #define GATE_LIMITED_REQUEST_MAX (256 << 10)
+/* Reading pauses while a client has this much unsent output. */
+#define GATE_OUTPUT_HIGH ((size_t)256 << 10)
 #define GATE_ROOT "/ledgers" /* The root of every bk:// URI. */
+
+enum { GATE_PAUSE_BUSY = 1, GATE_PAUSE_OUTPUT = 2 };
 
 /* The sessions of one key, and the resources that they use. */
 struct gate_account {
@@ -182,15 +194,12 @@ bool gate_link_has_room(const struct gate_session *s, size_t bytes);
 /* Block while the session's fence records `bytes` more of ephemeral paths. Return
  * BK_ETOOBIG if the link has too many. */
 enum bk_status gate_link_reserve(struct gate_session *s, size_t bytes);
-/* Close the session's link, if it has one. */
-void gate_link_close(struct gate_session *s);
 
 /* Functions in revocation.c. */
 
 /* Call this after gate_clients_init(). Return 0, or -1 when out of memory. */
 int gate_revocations_start(struct gate *gate);
 void gate_revocations_stop(struct gate *gate);
-bool gate_is_revoked(const struct gate *gate, const uint8_t key[BK_PUBLIC_KEY]);
 
 /* Functions in client.c. */
 
@@ -200,25 +209,45 @@ int gate_clients_init(struct gate *gate, struct bk_trust *trust);
 void gate_clients_tick(struct gate *gate);
 /* Free all clients at once, without ending their sessions. */
 void gate_clients_close(struct gate *gate);
-void gate_client_send(struct gate_client *c, const struct bk_gate_frame *f);
-/* Send whole frames to a client that is not closed. */
-void gate_client_send_encoded(struct gate_client *c, struct bk_bytes frames);
-/* Return whether a client that is not closed has too much unsent output. */
-bool gate_client_is_congested(const struct gate_client *c);
+
+/* Functions in connection.c. */
+
+/* Count and log a refusal. */
+void gate_client_log_refusal(struct gate_client *c, const char *why);
+/* Return a limit of the client's key. */
+uint32_t gate_client_limit(struct gate_client *c, enum bk_key_limit limit);
+/* The gate does not know the rights of an admitted key while its list is out of date. */
+bool gate_client_has_unknown_rights(struct gate_client *c);
 /* Return whether the client's rights have become unknown, limited or unlimited. It then
  * resumes its session on a new connection. */
 bool gate_client_must_reconnect(struct gate_client *c);
+void gate_client_send(struct gate_client *c, const struct bk_gate_frame *f);
+/* Send whole frames to a client that is not closed. */
+void gate_client_send_encoded(struct gate_client *c, struct bk_bytes frames);
+/* Add a frame to the output of a finished call. */
+void gate_request_append(struct gate_request *r, const struct bk_gate_frame *f);
+/* The callback of all watches, whose argument is the client. */
+void gate_client_on_event(void *arg, enum bk_watch_event event,
+    const char *path);
+/* Mirror the watch that a call has set. */
+void gate_client_note_watch(struct gate_client *c,
+    const struct bk_meta_call *call, enum bk_status status);
+/* Close the session's link, if it has one. */
+void gate_link_close(struct gate_session *s);
+/* Release everything but the connection. */
+void gate_client_detach(struct gate_client *c);
+/* Detach the client from its session, and close its connection. */
+void gate_client_close(struct gate_client *c);
+/* Log a refusal, and close the connection with that explanation. */
+void gate_client_refuse(struct gate_client *c, enum bk_status status,
+    const char *why);
+/* Close the connection because the store has failed, so that the client tries another gate. */
+void gate_client_dismiss(struct gate_client *c, enum bk_status status);
+/* Return whether a client that is not closed has too much unsent output. */
+bool gate_client_is_congested(const struct gate_client *c);
 /* Pause or resume reading, as the client's state requires. This may free a closed
  * client. */
 void gate_client_update(struct gate_client *c);
-/* Detach the client from its session, and close its connection. */
-void gate_client_close(struct gate_client *c);
-/* Close the connection because the store has failed, so that the client tries another gate. */
-void gate_client_dismiss(struct gate_client *c, enum bk_status status);
-/* Return a limit of the client's key. */
-uint32_t gate_client_limit(struct gate_client *c, enum bk_key_limit limit);
-/* Count and log a refusal. */
-void gate_client_log_refusal(struct gate_client *c, const char *why);
 
 /* Functions in calls.c. */
 
@@ -233,8 +262,6 @@ bool gate_call_reply(struct gate_client *c, const struct bk_meta_call *call,
     struct bk_gate_frame *f);
 /* Return the total path length of the ephemeral nodes that the call creates. */
 size_t gate_call_ephemeral_bytes(const struct bk_meta_call *call);
-/* Drop the client's watches, and stop its calls that are not in the store yet. */
-void gate_calls_cancel(struct gate_client *c);
 
 /* Functions in queue.c. */
 
@@ -244,8 +271,6 @@ void gate_queue_add(struct gate_client *c, const struct bk_meta_call *call,
 
 /* Functions in request.c. */
 
-/* Add a frame to the output of a finished call. */
-void gate_request_append(struct gate_request *r, const struct bk_gate_frame *f);
 /* Discard the check of a call that is not in the store, and refund its growth. */
 void gate_request_withdraw(struct gate_request *r);
 void gate_request_free(struct gate_request *r);
@@ -267,14 +292,13 @@ int gate_sessions_init(struct gate *gate);
  * BK_ETOOMANY if its key has too many, or BK_ESESSION if the ticket is not valid. */
 enum bk_status gate_session_attach(struct gate_client *c,
     struct bk_bytes ticket, int64_t timeout);
-/* Separate the session from its client. */
-void gate_session_detach(struct gate_session *s);
 /* Close the session's client, and delete its ephemeral nodes. */
 void gate_session_end(struct gate_session *s);
 /* End the sessions that have timed out. Call this every GATE_TICK. */
 void gate_sessions_tick(struct gate *gate);
 /* End all sessions if the gate's own session has changed. */
 void gate_sessions_check_host(struct gate *gate);
+bool gate_is_revoked(const struct gate *gate, const uint8_t key[BK_PUBLIC_KEY]);
 /* End the sessions of revoked keys that this gate has a record of. */
 void gate_sessions_end_revoked(struct gate *gate);
 /* Free all sessions, after the store is closed. */

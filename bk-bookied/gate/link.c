@@ -84,15 +84,6 @@ on_state(void *arg, enum bk_meta_state state, enum bk_status status,
 		gate_client_dismiss(c, status);
 }
 
-void
-gate_link_close(struct gate_session *s)
-{
-	struct bk_meta *link = s->link;
-
-	s->link = NULL;
-	bk_meta_close(link);
-}
-
 static enum bk_status
 connect_link(struct gate_client *c)
 {

@@ -5,14 +5,6 @@
 #include <stdlib.h>
 
 void
-gate_request_append(struct gate_request *r, const struct bk_gate_frame *f)
-{
-	assert(r->state == REQUEST_DONE);
-	if (bk_gate_encode(f, &r->output) == -1)
-		gate_client_close(r->client);
-}
-
-void
 gate_request_withdraw(struct gate_request *r)
 {
 	growth_settle(&r->account->growth, r->claim, BK_EVERSION);

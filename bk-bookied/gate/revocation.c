@@ -17,13 +17,6 @@ struct search {
 	bool has_found;
 };
 
-bool
-gate_is_revoked(const struct gate *gate, const uint8_t key[BK_PUBLIC_KEY])
-{
-	return (bk_trust_find(gate->conns.trust, NULL, key) == NULL &&
-	    bk_trust_why_absent(gate->conns.trust, key) == BK_KEY_REVOKED);
-}
-
 static void
 on_link_state(void *event, enum bk_meta_state state, enum bk_status status,
     const char *reason)

@@ -89,17 +89,6 @@ gate_session_attach(struct gate_client *c, struct bk_bytes ticket,
 		BK_ESESSION);
 }
 
-void
-gate_session_detach(struct gate_session *s)
-{
-	s->client = NULL;
-	if (s->state == SESSION_LIVE)
-		gate_link_close(s);
-	/* The next tick removes the record of a session that ZooKeeper never saw. */
-	if (s->id == 0 && s->zk.session == 0)
-		s->silence = s->timeout;
-}
-
 static void
 forget(struct gate_session *s)
 {
@@ -183,6 +172,13 @@ end_if_live(struct gate_session *s)
 {
 	if (s->state == SESSION_LIVE)
 		gate_session_end(s);
+}
+
+bool
+gate_is_revoked(const struct gate *gate, const uint8_t key[BK_PUBLIC_KEY])
+{
+	return (bk_trust_find(gate->conns.trust, NULL, key) == NULL &&
+	    bk_trust_why_absent(gate->conns.trust, key) == BK_KEY_REVOKED);
 }
 
 static void
