@@ -1,6 +1,9 @@
 /*
  * call_index.c - a hash table of the outstanding protocol v2 requests, keyed by
  * ledger, entry and operation.
+ *
+ * The table keeps its buckets when it is empty, whereas uthash frees them. The
+ * row "java" of "make bench" for our client with v2 uses it for each add.
  */
 #include "loop/rpc/rpc_impl.h"
 
