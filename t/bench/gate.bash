@@ -125,6 +125,29 @@ gate_bulk_rows() {
 	done
 }
 
+# Each of LMDB's two meta pages has the number of a transaction, and one is the latest.
+store_transactions() {
+	local page
+	for page in 0 "$(getconf PAGESIZE)"; do
+		od -An -tu8 -j $((page + 144)) -N8 "$dir"/store/data.mdb
+	done | sort -n | tail -n 1
+}
+
+gate_shipment_rows() {
+	local before
+	while next_round 3; do
+		start_gated_server
+		admit_sender web "$gate_port"
+		mkdir "$dir/in"
+		"$tools/mixed_log" 6 >"$dir/log" || die "mixed_log"
+		split -d -a 3 -n l/300 "$dir/log" "$dir/in/"
+		before=$(store_transactions)
+		as_web bk-ship -q 'app.web.%f' "$dir/in/*" || die "bk-ship"
+		report "transactions, first bk-ship of 300 files" \
+		    $(($(store_transactions) - before)) "<= 600"
+	done
+}
+
 # fleet_stores WORD: gives each machine this line, and waits until all have stored it.
 fleet_stores() {
 	local n end=$((SECONDS + 300))
@@ -182,6 +205,7 @@ measure_gate() {
 	for behind in '' 'zk: '; do
 		gate_trip_rows
 		gate_bulk_rows
+		[ -n "$behind" ] || gate_shipment_rows
 		gate_fleet_rows
 	done
 	reset_servers
