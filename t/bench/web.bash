@@ -1,5 +1,6 @@
 # web.bash: requests the page's first entries and its chart through bk-web, and runs the same
-# commands directly. The answers must agree. Loaded by run.
+# commands directly. The answers must agree. The reference is the allowance: 1.2 times the sum of
+# the commands' times, plus 100 ms. The browser's drawing is not included. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 # against_commands DESCRIPTION [NAME VALUE]: both queries have this further option.

@@ -67,7 +67,7 @@ as() {
 	    bk-cluster.service bk-compact.timer bk-backup.timer bk-index.timer hub-sub@jobs.service \
 	    bk-bookied.socket bk-replicate.service hub-relay.service \
 	    bk-listen.socket bk-listen.service bk-ship-dir@app.service \
-	    hub-relay.socket /tmp/wrong.service
+	    bk-web.socket bk-web.service hub-relay.socket /tmp/wrong.service
 	[[ $output = *wrong.service:* ]]
 	run grep -e bk- -e hub- <<<"$output"
 	[ "$status" -eq 1 ] || fail "$output"

@@ -18,7 +18,7 @@ finds_entry() {
 	has_displays bk-web.1 4
 	bk-add -q -m 'request 7f3a' app
 	at=$(free_port)
-	for example in "$(page_block bk-web.1 1 | commands)" \
+	for example in "$(page_block bk-web.1 1 | commands | tr -d '&')" \
 	    "$(grep '^\.Ss Asking by time' -A 40 "$top/man/bk-tour.7" | grep -oP '^\.Ql \Kbk-web')" \
 	    "$(page_block bk-web.1 2 | commands | sed "s/8080/$at/")"; do
 		start_web sh -c "exec $example"

@@ -135,6 +135,8 @@ status_table() {
 	bk-read 76 = 4711
 	bk-read 77 FOREIGN_STATE = t
 	bk-read 78 = -C bad.config t
+	bk-web 71 = --listen unix:/nowhere/x
+	bk-web 78 in t/system/bk-web/access.bats
 	bk-ledger 0 = bookies
 	bk-ledger 1 in t/system/bk-ledger/ledger-scripting.bats
 	bk-ledger 64 = --xyzzy
