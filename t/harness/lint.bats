@@ -183,7 +183,7 @@ selects() {
 	git mv lib/low/own.c prog
 	selects patterns
 	[ "$(.ci/changed patterns 'prog/*.c')" = prog/own.c ]
-	echo '#include "prog/moved.h"' >>prog/own.c
+	echo '#include "prog/moved.h"' >>prog/b.c
 	selects patterns
 	echo >>prog/own.c
 	selects patterns prog/own.c
