@@ -27,6 +27,8 @@ TERM = rf"(\d+\.?\d*|\.\d+)({'|'.join(NANOSECONDS)})"
 ORDERS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 PATTERNS = ["^5", "rror", "^$", r"\d\.\d", "[a-f]{2}", r"\bway\b", "^/a"]
 ESCAPE = rf"\\[nrt]|\\u[0-9a-fA-F]{{4}}|{COLOUR}"
+# A word after a character that is usually escaped need not occur in a matching entry.
+WORD_START = r'(?:^|(?<=[ -~])(?<![a-zA-Z0-9"\\]))'
 CUT_LINE = re.compile(r'\S+ std... P .*\n|\{"log":.*(?<!\\n)","stream".*\n')
 PLAIN = ["--match", "log.*"]
 JOURNAL = ["--match", "journal.*", "--journal"]
@@ -73,8 +75,7 @@ def has_word(text: str, word: str, ignores_case: bool) -> bool:
 
 
 def has_words(text: str, value: str, ignores_case: bool) -> bool:
-    """A word after a character that is usually escaped need not occur."""
-    words = re.findall(r'(?:^|(?<=[ -~])(?<![a-zA-Z0-9"\\]))[a-zA-Z0-9]+', value)
+    words = re.findall(f"{WORD_START}[a-zA-Z0-9]+", value)
     return all(has_word(text, word, ignores_case) for word in words)
 
 
@@ -82,10 +83,10 @@ def is_hidden(entry: Entry, key: str, value: str, ignores_case: bool) -> bool:
     """Return whether an escape or colour inside a word or address makes "=" fail."""
     if entry.own or key in ("severity", "facility") or CUT_LINE.match(entry.text):
         return False
-    triples = re.findall(r"(?<![a-zA-Z0-9])(?=(\d+\.\d+\.\d+))", value)
+    triples = re.findall(rf"{WORD_START}(?=(\d+\.\d+\.\d+))", value)
     has_triples = (all(has_word(entry.text, triple, False) for triple in triples) or
                    any(has_word(entry.text, "u002e" + word, True)
-                       for word in re.findall(r"(?<=\d\.)\d+", value)))
+                       for word in re.findall(rf"{WORD_START}\d+\.(?=(\d+))", value)))
     return not (has_words(entry.text, value, ignores_case) and has_triples)
 
 
@@ -175,6 +176,18 @@ def check_fields(logs: list[str], entries: dict[str, Entry]) -> None:
             sys.exit(f"FAILED: {options} misses {entries[name].text!r}")
 
 
+def check_tally(options: list[str], selected: dict[str, Entry], warnings: str) -> None:
+    """A tally takes a field from the scan for the conditions, and warns as a search does."""
+    key = KEYS[len(selected) % len(KEYS)]
+    rows, own_warnings = run("bk-read", *PLAIN, "--tally", "-J", "-o",
+                             f'["%n:%e",%{{{key}}}{{json}}]', *options, end="\n")
+    got = sorted(json.loads(json.loads(row)["value"]) for row in rows)
+    if got != sorted([name, entry.field(key)] for name, entry in selected.items()):
+        sys.exit(f"FAILED: {options}: the tally of {key} differs")
+    if not set(warnings.splitlines()) <= set(own_warnings.splitlines()):
+        sys.exit(f"FAILED: {options}: the tally's warnings differ: {own_warnings}")
+
+
 def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
     """Return the numbers of matches and of unread entries."""
     model = pick(list(entries.values()))
@@ -208,6 +221,8 @@ def check_search(logs: list[str], entries: dict[str, Entry]) -> tuple[int, int]:
         sys.exit(f"FAILED: {options}: {unread} entries are unread: {warnings}")
     if re.findall(r"kept (\d+) ", warnings) != [str(kept)] * (kept > 0):
         sys.exit(f"FAILED: {options}: --unless cannot judge {kept} entries: {warnings}")
+    if logs is PLAIN:
+        check_tally(options, {name: entries[name] for name in want}, warnings)
     return len(want), unread
 
 
