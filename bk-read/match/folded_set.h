@@ -8,8 +8,7 @@
 /* Several threads may use a set at once. */
 struct folded_set;
 
-/* Each text must satisfy bk_regex_is_unicode(), and have at most WORD_SET_TEXT_MAX bytes.
- * Returns NULL when out of memory. */
+/* Each text must satisfy bk_regex_is_unicode(). Returns NULL when out of memory. */
 struct folded_set *folded_set_new(const struct bk_bytes *texts, size_t n);
 void folded_set_free(struct folded_set *s); /* Accepts NULL. */
 /* Returns 1 if the payload has any of the texts as whole words, 0 if not, or -1 when out of

@@ -191,8 +191,6 @@ set_grep(struct matcher *m, struct expression *e, const char *pattern,
 static enum method
 best_method(const struct matcher *m, const char *text)
 {
-	if (strlen(text) > WORD_SET_TEXT_MAX)
-		return (ONE_BY_ONE);
 	return (needs_folding(m, text) ? BY_FOLDED_SET : BY_WORD_SET);
 }
 

@@ -3,11 +3,13 @@
  *
  * The filter knows the piece of `width` bytes at each of the first `stride` offsets of each
  * text, so a search examines only every `stride`th offset of a payload. Confirming takes
- * one lookup for each possible length, even if all texts begin alike.
+ * one lookup for each possible length, even if all texts begin alike. Long texts have too
+ * many lengths for that, so they are confirmed in a sorted array.
  */
 #include "bk-read/match/word_set.h"
 
 #include "bk-read/match/literal.h"
+#include "bk-read/match/sorted_texts.h"
 #include "bk-read/match/words.h"
 
 #include <assert.h>
@@ -21,6 +23,8 @@
 #define FILTER_BITS_MIN 12
 #define FILTER_BITS_MAX 24
 #define SLOTS_PER_PIECE 32
+/* The length of the longest text in the hash table. */
+constexpr size_t HASHED_MAX = 256;
 
 /* The table refers to the caller's texts, because a copy would double the memory of a list. */
 struct member {
@@ -33,8 +37,9 @@ struct word_set {
 	const struct bk_bytes *texts;
 	struct member *table;
 	size_t table_mask;
+	struct sorted_texts long_texts;
 	uint8_t seed[crypto_shorthash_KEYBYTES];
-	bool ignore_case, has_length[WORD_SET_TEXT_MAX + 1];
+	bool ignore_case, has_length[HASHED_MAX + 1];
 	size_t shortest, longest, width, stride;
 	uint64_t mask, ignored;
 	unsigned shift;
@@ -57,8 +62,7 @@ slot_of(const struct word_set *s, const uint8_t *p, size_t left)
 }
 
 static struct bk_bytes
-fold(const struct word_set *s, struct bk_bytes text,
-    uint8_t folded[WORD_SET_TEXT_MAX])
+fold(const struct word_set *s, struct bk_bytes text, uint8_t folded[HASHED_MAX])
 {
 	if (!s->ignore_case)
 		return (text);
@@ -71,7 +75,7 @@ fold(const struct word_set *s, struct bk_bytes text,
 static struct member *
 probe(const struct word_set *s, struct bk_bytes text, uint32_t *hash)
 {
-	uint8_t folded[2][WORD_SET_TEXT_MAX], digest[crypto_shorthash_BYTES];
+	uint8_t folded[2][HASHED_MAX], digest[crypto_shorthash_BYTES];
 
 	text = fold(s, text, folded[0]);
 	(void)crypto_shorthash(digest, text.data, text.len, s->seed);
@@ -88,6 +92,26 @@ probe(const struct word_set *s, struct bk_bytes text, uint32_t *hash)
 	}
 }
 
+/* Returns false when out of memory. */
+static bool
+add_text(struct word_set *s, size_t i)
+{
+	struct bk_bytes text = s->texts[i];
+	struct member *m;
+	uint32_t hash;
+
+	for (size_t k = 0; k < s->stride; k++)
+		s->filter[slot_of(s, text.data + k, s->width)] |=
+		    (uint8_t)(1U << k);
+	if (text.len > HASHED_MAX)
+		return (sorted_texts_add(&s->long_texts, text));
+	s->longest = MAX(s->longest, text.len);
+	s->has_length[text.len] = true;
+	m = probe(s, text, &hash);
+	*m = (struct member){hash, (uint32_t)i + 1};
+	return (true);
+}
+
 struct word_set *
 word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 {
@@ -98,13 +122,11 @@ word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 		return (NULL);
 	assert(n < UINT32_MAX);
 	s->texts = texts;
-	s->ignore_case = ignore_case;
-	s->shortest = WORD_SET_TEXT_MAX;
+	s->ignore_case = s->long_texts.ignore_case = ignore_case;
+	s->shortest = HASHED_MAX;
 	for (size_t i = 0; i < n; i++) {
-		assert(texts[i].len > 0 && texts[i].len <= WORD_SET_TEXT_MAX);
+		assert(texts[i].len > 0);
 		s->shortest = MIN(s->shortest, texts[i].len);
-		s->longest = MAX(s->longest, texts[i].len);
-		s->has_length[texts[i].len] = true;
 	}
 	s->width = s->shortest <= WIDTH_MIN ?
 	    s->shortest :
@@ -126,14 +148,12 @@ word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 	}
 	randombytes_buf(s->seed, sizeof(s->seed));
 	for (size_t i = 0; i < n; i++) {
-		uint32_t hash;
-		struct member *m = probe(s, texts[i], &hash);
-
-		*m = (struct member){hash, (uint32_t)i + 1};
-		for (size_t k = 0; k < s->stride; k++)
-			s->filter[slot_of(s, texts[i].data + k, s->width)] |=
-			    (uint8_t)(1U << k);
+		if (!add_text(s, i)) {
+			word_set_free(s);
+			return (NULL);
+		}
 	}
+	sorted_texts_finish(&s->long_texts);
 	return (s);
 }
 
@@ -142,6 +162,7 @@ word_set_free(struct word_set *s)
 {
 	if (s == NULL)
 		return;
+	sorted_texts_fini(&s->long_texts);
 	free(s->table);
 	free(s->filter);
 	free(s);
@@ -160,7 +181,8 @@ matches_at(const struct word_set *s, struct bk_bytes payload, size_t at)
 		    probe(s, (struct bk_bytes){payload.data + at, len}, &hash)
 			    ->number != 0)
 			return (true);
-	return (false);
+	return (s->long_texts.n > 0 && payload.len - at > HASHED_MAX &&
+	    sorted_texts_match_at(&s->long_texts, payload, at));
 }
 
 bool

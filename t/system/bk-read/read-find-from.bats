@@ -157,6 +157,20 @@ prints() {
 	is_fully_indexed log
 }
 
+@test "long lines that begin alike, or begin each other, give the result of grep -wF" {
+	perl -e 'srand shift; sub tail { join "", map { qw(a b B . é)[rand 5] } 0 .. rand 9 }
+	    print STDOUT "x " x rand 2, "y" x 252, tail(), "\n" for 1 .. 5000;
+	    print STDERR "y" x 252, tail(), "\n" for 1 .. 300' "${SEED:-1}" >lines 2>all
+	grep -E '^.{255}' all >list
+	bk-add log lines
+	export LC_ALL=C
+	# Unlike --find, grep -w also wants a boundary after a dot or a non-ASCII byte.
+	sed -E 's/\./\\./g; s/[abB]$/&\\b/' list >patterns
+	bk-read --find-from list log | cmp - <(grep -f patterns lines)
+	bk-read -i --find-from <(sed 's/y/Y/g; s/é/É/g' list) log | cmp - <(grep -if patterns lines)
+	(($(bk-read --tally --find-from list log) > 100))
+}
+
 # bytes_read ARGUMENT...: prints how many bytes a count reads, and leaves it in "count".
 bytes_read() {
 	# shellcheck disable=SC2016 # the inner shell expands these
