@@ -83,7 +83,7 @@ get_progress(void *arg, struct bk_progress_state *now)
 	const struct sources *all = arg;
 
 	now->total = (uint64_t)all->run.ntotal;
-	if (all->run.sieve == NULL) {
+	if (all->run.o->matcher == NULL) {
 		now->n = (uint64_t)all->run.nread;
 		now->bytes = (uint64_t)all->run.nbytes;
 		return;
@@ -228,6 +228,22 @@ survey_format_keys(struct run *run)
 	return (run->format_keys != NULL);
 }
 
+/* Prepares the search threads, if there is work for them. Returns false when out of memory. */
+static bool
+create_sieve(struct sources *all)
+{
+	struct run *run = &all->run;
+
+	if (subtotals_apply(run->o))
+		run->sieve = subtotals_sieve(run, &all->printer.counter);
+	else if (run->o->matcher != NULL)
+		run->sieve =
+		    bk_sieve_new(run->s->loop, &matcher_ops, run->o->matcher);
+	else
+		return (true);
+	return (run->sieve != NULL);
+}
+
 /* Finds the sources to read. Returns an exit status. */
 static int
 prepare(struct sources *all)
@@ -242,11 +258,8 @@ prepare(struct sources *all)
 	all->run.stop = reads_nothing(o);
 	all->printer.round =
 	    bk_timer_new(all->run.s->loop, resume_printing, all);
-	if (all->printer.round == NULL || !survey_format_keys(&all->run))
-		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
-	if (o->matcher != NULL &&
-	    (all->run.sieve = bk_sieve_new(all->run.s->loop, &matcher_ops,
-		 o->matcher)) == NULL)
+	if (all->printer.round == NULL || !survey_format_keys(&all->run) ||
+	    !create_sieve(all))
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	/* A search can be silent for long, so its progress appears between the matches. */
 	all->printer.shares_terminal = (o->matcher != NULL || o->tally) &&
@@ -345,6 +358,7 @@ main(int argc, char **argv)
 	tally_fini(&tally);
 	merge_free(all.merge);
 	bk_sieve_free(all.run.sieve);
+	subtotals_free(all.printer.counter);
 	key_survey_free(all.run.format_keys);
 	matcher_free(o.matcher);
 	if (o.where != NULL)

@@ -10,6 +10,7 @@
 #include "bk-read/fields/priority.h"
 #include "format/journal_json.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 void
@@ -54,6 +55,7 @@ fields_new(const struct field_options *o, const char *const *keys, size_t n)
 		k->text = *keys;
 		k->name = bk_text_bytes(k->text);
 		f->initials[k->name.data[0]] = true;
+		f->scanned.initials[k->name.data[0]] = true;
 		k->head_len = strcspn(k->text, ".");
 		while (k->access < ACCESS_FIELDS &&
 		    strcmp(k->text, access_keys[k->access]) != 0)
@@ -76,10 +78,26 @@ void
 fields_watch(struct fields *f, fields_key_fn *fn, void *arg)
 {
 	memset(f->initials, true, sizeof(f->initials));
+	memset(f->scanned.initials, true, sizeof(f->scanned.initials));
 	f->wanted_access = ~0U;
 	f->wants_priority = true;
 	f->watcher = fn;
 	f->watcher_arg = arg;
+}
+
+void
+fields_follow(struct fields *f, struct fields *leader)
+{
+	for (size_t i = 0; i <= UINT8_MAX; i++)
+		leader->scanned.initials[i] |= f->initials[i];
+	f->leader = &leader->scanned;
+}
+
+void
+fields_expect_same_entry(struct fields *f)
+{
+	assert(f->leader != nullptr);
+	f->has_leader_scanned = true;
 }
 
 /* With `is_journal`, an array stands for bytes or for a repeated field. */
@@ -291,6 +309,7 @@ fields_read(struct fields *f, struct bk_bytes payload, const char **failure)
 	bool has_failed;
 
 	f->missing = f->n;
+	f->scanned.object.text.data = nullptr;
 	for (size_t i = 0; i < f->n; i++) {
 		f->values[i].data = f->keys[i].unread_line.data = NULL;
 		f->keys[i].array.at = NULL;
@@ -305,7 +324,7 @@ fields_read(struct fields *f, struct bk_bytes payload, const char **failure)
 	if (has_failed && failure != NULL)
 		*failure = f->failure;
 	f->failure = NULL;
-	f->lacks_memory = false;
+	f->lacks_memory = f->has_leader_scanned = false;
 	return (has_failed ? NULL : f->values);
 }
 

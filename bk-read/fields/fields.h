@@ -28,6 +28,12 @@ const struct bk_bytes *fields_read(struct fields *f, struct bk_bytes payload,
 /* Returns whether the key with this index is also the name of a group of --grep. */
 bool fields_is_group(const struct fields *f, size_t key);
 
+/* Makes `leader` note the members of JSON that `f` needs too. */
+void fields_follow(struct fields *f, struct fields *leader);
+/* Promises that the next fields_read() gets the payload that the leader has just read, so that
+ * its JSON need not be scanned again. */
+void fields_expect_same_entry(struct fields *f);
+
 /* The next three functions tell more about the entry that was read last. */
 
 /* If the key's value is an array, returns each of its members once, and then NULL data. */

@@ -59,6 +59,18 @@ struct object {
 	struct bk_json_scan scan;
 };
 
+constexpr size_t SCANNED_MEMBERS = 32;
+
+/* The last scan of json_object_scan(). */
+struct scanned {
+	/* Whether a key of this parser or of a follower begins with this byte. */
+	bool initials[UINT8_MAX + 1];
+	/* Its text has NULL data unless `members` has all members with such a key. */
+	struct object object;
+	struct bk_json_member members[SCANNED_MEMBERS];
+	size_t n;
+};
+
 struct fields {
 	const struct field_options *o;
 	struct key *keys;
@@ -85,6 +97,10 @@ struct fields {
 	void (*object_watcher)(void *arg, struct bk_bytes object,
 	    struct bk_bytes pair);
 	void *watcher_arg;
+	/* The leader's scan, and whether it is of the current entry. */
+	const struct scanned *leader;
+	bool has_leader_scanned;
+	struct scanned scanned;
 };
 
 /* Compiles the expressions of --grep, and keeps those in which a key names a group. */

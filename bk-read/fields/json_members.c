@@ -97,21 +97,61 @@ note_member(struct fields *f, struct bk_bytes name, struct bk_bytes value)
 	watch(f, name);
 }
 
+static inline void
+note_members(struct fields *f, const struct scanned *s)
+{
+	for (const struct bk_json_member *m = s->members; m < s->members + s->n;
+	     m++) {
+		struct bk_bytes name = m->key_has_escapes ?
+		    unescape(f, m->key, &f->member_name) :
+		    m->key;
+
+		if (may_be_wanted(f, name))
+			note_member(f, name, m->value);
+	}
+}
+
+/* Fills f->scanned. If the members do not fit, it notes the earlier ones at once. */
+static inline void
+scan_members(struct fields *f, struct bk_bytes text)
+{
+	struct scanned *s = &f->scanned;
+	struct bk_json_scan *scan = &s->object.scan;
+
+	s->object.text = text;
+	*scan = bk_json_scan(text);
+	for (s->n = 0;;) {
+		s->n += bk_json_next_plain(scan, s->initials, s->members + s->n,
+		    SCANNED_MEMBERS - s->n);
+		if (s->n == SCANNED_MEMBERS) {
+			note_members(f, s);
+			s->n = 0;
+			s->object.text.data = nullptr;
+		} else if (bk_json_next_lenient(scan, &s->members[s->n])) {
+			s->n++;
+		} else {
+			return;
+		}
+	}
+}
+
 void
 json_object_scan(struct fields *f, struct object *o, struct bk_bytes text)
 {
-	struct bk_json_member m;
+	const struct scanned *s = f->leader;
+	bool is_known = f->has_leader_scanned &&
+	    s->object.text.data == text.data && s->object.text.len == text.len;
 
 	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
 		k->member.data = k->parent.data = NULL;
 		k->has_other_parent = false;
 	}
-	o->text = text;
-	o->scan = bk_json_scan(text);
-	o->scan.initials = f->initials;
-	while (next_member(f, &o->scan, &m))
-		if (may_be_wanted(f, m.key))
-			note_member(f, m.key, m.value);
+	if (!is_known) {
+		scan_members(f, text);
+		s = &f->scanned;
+	}
+	note_members(f, s);
+	*o = (struct object){text, s->object.scan};
 }
 
 /* Returns whether `name` is the key, or its part after one of its dots. */

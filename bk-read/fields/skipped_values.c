@@ -31,6 +31,18 @@ skipped_values_add(struct skipped_values *s, struct bk_bytes value)
 }
 
 void
+skipped_values_join(struct skipped_values *s,
+    const struct skipped_values *later)
+{
+	if (s->count == 0 && later->count > 0) {
+		s->kind = later->kind;
+		(void)bk_buf_put(&s->example, later->example.data,
+		    later->example.end);
+	}
+	s->count += later->count;
+}
+
+void
 skipped_values_warn(const struct skipped_values *s, const char *option,
     const char *argument, enum amount_kind wanted, bool is_final)
 {

@@ -14,6 +14,9 @@ struct skipped_values {
 
 /* Counts a value, and returns whether it is the first. */
 bool skipped_values_add(struct skipped_values *s, struct bk_bytes value);
+/* Adds the values that `later` has counted. */
+void skipped_values_join(struct skipped_values *s,
+    const struct skipped_values *later);
 /* Warns that an option with this argument has skipped values that are not of the `wanted`
  * kind, if there are any. The warning has their number only if `is_final`. */
 void skipped_values_warn(const struct skipped_values *s, const char *option,

@@ -23,6 +23,7 @@ struct unless {
 	/* All copies point to the original's flag, and set it at an entry that a condition
 	 * cannot judge. Until then, unless_count() need not test any entry again. */
 	atomic_bool *has_unjudged, own_has_unjudged;
+	bool was_unjudged; /* The same, for the last test of this copy. */
 	/* The number of such entries that were selected, and the first such condition. */
 	int64_t nunjudged;
 	const char *unjudged;
@@ -39,6 +40,13 @@ unless_free(void *state)
 	if (u->own_where != NULL)
 		where_ops.free(u->own_where);
 	free(u);
+}
+
+struct fields *
+unless_fields(const struct unless *u)
+{
+	return (
+	    where_fields(u->where != nullptr ? u->where : u->conditions[0]));
 }
 
 struct unless *
@@ -60,6 +68,9 @@ unless_new(struct bk_opt_list conditions, const struct field_options *o,
 			unless_free(u);
 			return (NULL);
 		}
+		if (where != nullptr || i > 0)
+			fields_follow(where_fields(u->conditions[i]),
+			    unless_fields(u));
 	}
 	return (u);
 }
@@ -68,15 +79,17 @@ static void *
 copy(const void *state)
 {
 	const struct unless *model = state;
-	struct unless *u = unless_new(model->texts, model->o, NULL);
+	struct where *where = nullptr;
+	struct unless *u;
 
-	if (u == NULL)
-		return (NULL);
-	u->has_unjudged = model->has_unjudged;
 	if (model->where != NULL &&
-	    (u->where = u->own_where = where_ops.copy(model->where)) == NULL) {
-		unless_free(u);
+	    (where = where_ops.copy(model->where)) == NULL)
 		return (NULL);
+	if ((u = unless_new(model->texts, model->o, where)) != NULL) {
+		u->has_unjudged = model->has_unjudged;
+		u->own_where = where;
+	} else if (where != NULL) {
+		where_ops.free(where);
 	}
 	return (u);
 }
@@ -91,18 +104,24 @@ skip(void *state, struct bk_bytes text)
 
 /* Returns BK_NO_MATCH if a condition holds. The failure of another does not matter then. */
 static enum bk_match
-test_conditions(struct unless *u, struct bk_bytes payload)
+test_conditions(struct unless *u, struct bk_bytes payload, bool has_run_where)
 {
 	enum bk_match result = BK_MATCH;
 
+	u->was_unjudged = false;
 	for (size_t i = 0; i < u->texts.n; i++) {
-		enum bk_match one = where_ops.test(u->conditions[i], payload);
+		enum bk_match one;
 
+		if (u->where != nullptr ? has_run_where : i > 0)
+			fields_expect_same_entry(
+			    where_fields(u->conditions[i]));
+		one = where_ops.test(u->conditions[i], payload);
 		if (one == BK_MATCH)
 			return (BK_NO_MATCH);
 		if (one == BK_MATCH_FAILED)
 			result = one;
-		if (one == BK_MATCH_NOTED && !*u->has_unjudged)
+		u->was_unjudged |= one == BK_MATCH_NOTED;
+		if (u->was_unjudged && !*u->has_unjudged)
 			*u->has_unjudged = true;
 	}
 	return (result);
@@ -116,8 +135,9 @@ test(void *state, struct bk_bytes payload)
 	struct unless *u = state;
 	enum bk_match where =
 	    u->where != NULL ? where_ops.test(u->where, payload) : BK_MATCH;
-	enum bk_match own =
-	    where != BK_NO_MATCH ? test_conditions(u, payload) : BK_NO_MATCH;
+	enum bk_match own = where != BK_NO_MATCH ?
+	    test_conditions(u, payload, true) :
+	    BK_NO_MATCH;
 
 	return (own == BK_NO_MATCH || where == BK_MATCH ? own : where);
 }
@@ -133,7 +153,7 @@ unless_key(const struct unless *u, size_t condition)
 bool
 unless_excludes(struct unless *u, struct bk_bytes payload)
 {
-	return (test_conditions(u, payload) == BK_NO_MATCH);
+	return (test_conditions(u, payload, false) == BK_NO_MATCH);
 }
 
 const char *
@@ -144,6 +164,12 @@ unless_explain(struct unless *u, struct bk_bytes payload)
 	for (size_t i = 0; i < u->texts.n && why == NULL; i++)
 		why = where_explain(u->conditions[i], payload);
 	return (why);
+}
+
+bool
+unless_was_unjudged(const struct unless *u)
+{
+	return (u->was_unjudged);
 }
 
 void

@@ -15,11 +15,15 @@ extern const struct bk_sieve_ops unless_ops;
 struct unless *unless_new(struct bk_opt_list conditions,
     const struct field_options *o, struct where *where);
 const char *unless_key(const struct unless *u, size_t condition);
+/* Returns the parser that reads each payload first. */
+struct fields *unless_fields(const struct unless *u);
 /* Returns whether the payload is known to meet a condition. */
 bool unless_excludes(struct unless *u, struct bk_bytes payload);
 /* Returns the reason if a condition cannot test this payload, or else NULL. */
 const char *unless_explain(struct unless *u, struct bk_bytes payload);
 
+/* Returns whether a condition could not judge the payload that was tested last. */
+bool unless_was_unjudged(const struct unless *u);
 /* Counts a selected entry if a condition cannot judge it. With `warns`, reports the first
  * such entry at once. */
 void unless_count(struct unless *u, struct bk_bytes payload, bool warns);

@@ -176,6 +176,12 @@ where_keys(const struct where *w, size_t *n)
 	return (w->keys);
 }
 
+struct fields *
+where_fields(const struct where *w)
+{
+	return (w->fields);
+}
+
 struct condition *
 where_condition(const struct where *w, size_t i)
 {

@@ -20,6 +20,7 @@ struct where *where_new(const char *option, struct bk_opt_list conditions,
     const struct field_options *o);
 /* Returns the key of each condition, and their number in *n. */
 const char *const *where_keys(const struct where *w, size_t *n);
+struct fields *where_fields(const struct where *w);
 struct condition *where_condition(const struct where *w, size_t i);
 /* Returns the reason if the test of this payload gives BK_MATCH_FAILED, or else NULL. */
 const char *where_explain(struct where *w, struct bk_bytes payload);

@@ -142,6 +142,38 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 	return (offer);
 }
 
+/* Applies filter_offer() to all entries of a subtotal, or refuses them if that is not simple. */
+static bool
+accept_subtotal(void *arg, const void *counts)
+{
+	struct filter *f = arg;
+	const struct subtotal *sub = counts;
+	const struct run *run = f->source->run;
+	bool surveys_keys = run->format_keys != nullptr &&
+	    !key_survey_is_complete(run->format_keys);
+
+	if (run->stop || f->window->past_until)
+		return (false);
+	if (f->window->skip > sub->nentries) {
+		f->window->skip -= sub->nentries;
+		return (true);
+	}
+	return (f->window->skip == 0 && !surveys_keys &&
+	    print_subtotal(&f->merge.print, sub));
+}
+
+const struct bk_sieve_total *
+filter_total(struct filter *f)
+{
+	if (!subtotals_apply(f->o))
+		return (nullptr);
+	/* A thread may be reading the struct. */
+	if (f->total.accept == nullptr)
+		f->total =
+		    (struct bk_sieve_total){f->source->log, accept_subtotal, f};
+	return (&f->total);
+}
+
 void
 filter_advance(struct filter *f, struct cursor cursor, bool save)
 {

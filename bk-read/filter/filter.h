@@ -15,12 +15,15 @@ struct filter {
 	/* With --context, the matches of the current read and their neighbours, whose ids may
 	 * lie outside the ledger. */
 	struct bk_runs noted;
+	struct bk_sieve_total total; /* See filter_total(). */
 	struct merge_log merge;
 };
 
 /* Drops an entry of the current read, or passes it on. With --context, a match is only
  * noted. */
 enum offer filter_offer(struct filter *f, const struct bk_read_entry *e);
+/* Returns the receiver of what the search threads count, or NULL if they do not count. */
+const struct bk_sieve_total *filter_total(struct filter *f);
 /* Passes on a noted entry, except if --omit or --unless excludes it. */
 enum offer filter_offer_context(struct filter *f,
     const struct bk_read_entry *e);

@@ -271,6 +271,12 @@ matcher_new(const struct matcher_spec *spec)
 	return (m);
 }
 
+void *
+matcher_further_state(const struct matcher *m)
+{
+	return (m->further_state);
+}
+
 const struct bk_bytes *
 matcher_texts(const struct matcher *m, size_t *n)
 {

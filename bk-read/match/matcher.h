@@ -33,6 +33,8 @@ struct matcher_spec {
 /* Exits with a usage error if an expression is invalid. Returns NULL when out of memory. */
 struct matcher *matcher_new(const struct matcher_spec *spec);
 void matcher_free(struct matcher *m); /* Accepts NULL. */
+/* Returns the state of the further test, of which a copy of the matcher has its own. */
+void *matcher_further_state(const struct matcher *m);
 /* Returns the texts that an index can look up, and their number in *n. */
 const struct bk_bytes *matcher_texts(const struct matcher *m, size_t *n);
 /* Returns whether those texts are alternatives. */

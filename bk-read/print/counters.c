@@ -51,6 +51,21 @@ counters_add(struct counters *c, int32_t key, int64_t amount)
 	return (true);
 }
 
+bool
+counters_join(struct counters *c, const struct counters *other)
+{
+	/* The keys come in the order of their hashes, so they would crowd a smaller table. */
+	while (c->nslots < other->nslots)
+		if (!grow(c))
+			return (false);
+	for (uint32_t i = 0; i < other->nslots; i++)
+		if (other->slots[i].key != 0 &&
+		    !counters_add(c, other->slots[i].key,
+			other->slots[i].count))
+			return (false);
+	return (true);
+}
+
 static int
 compare_keys(const void *first, const void *second)
 {

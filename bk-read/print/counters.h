@@ -17,6 +17,8 @@ struct counters {
 
 /* Returns false when out of memory. */
 bool counters_add(struct counters *c, int32_t key, int64_t amount);
+/* Like counters_add(), for each counter of an unsorted table. */
+bool counters_join(struct counters *c, const struct counters *other);
 /* Moves the counters to the first c->n slots, ordered by key. Nothing may be added later. */
 void counters_sort(struct counters *c);
 void counters_fini(struct counters *c);

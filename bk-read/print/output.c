@@ -153,8 +153,7 @@ put_members(void *arg, struct bk_buf *b)
 }
 
 struct output *
-output_open(struct bk_loop *loop, const struct options *o,
-    void (*drained)(void *arg), void (*failed)(void *arg), void *arg)
+output_new(const struct options *o)
 {
 	struct output *out = calloc(1, sizeof(*out));
 
@@ -180,9 +179,6 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->printer.value = value_of;
 	out->printer.members = put_members;
 	out->names = o->several;
-	out->drained = drained;
-	out->failed = failed;
-	out->arg = arg;
 	out->colours = o->colours ? o->matcher : NULL;
 	out->marker = o->marks_matches ? o->matcher : NULL;
 	out->journal = o->journal;
@@ -190,6 +186,33 @@ output_open(struct bk_loop *loop, const struct options *o,
 	    o->printer.format == NULL &&
 	    o->printer.framing.how == BK_FRAME_DELIM &&
 	    o->printer.framing.delim_len == 1 && !o->printer.framing.escapes;
+	return (out);
+}
+
+void
+output_free(struct output *out)
+{
+	if (out == nullptr)
+		return;
+	bk_buf_fini(&out->coloured);
+	escaper_fini(&out->escaper);
+	short_fini(&out->short_format);
+	fields_free(out->fields);
+	field_list_free(out->field_list);
+	free(out);
+}
+
+struct output *
+output_open(struct bk_loop *loop, const struct options *o,
+    void (*drained)(void *arg), void (*failed)(void *arg), void *arg)
+{
+	struct output *out = output_new(o);
+
+	if (out == NULL)
+		return (NULL);
+	out->drained = drained;
+	out->failed = failed;
+	out->arg = arg;
 	/* Do not enlarge the pipe if --cursor is given. After SIGKILL, the
 	 * next run repeats the entries that were still in the pipe, so a small
 	 * pipe means fewer duplicates. */
@@ -197,9 +220,7 @@ output_open(struct bk_loop *loop, const struct options *o,
 	out->async_stdout =
 	    bk_async_stdout_new(loop, STDOUT_FILENO, HIGH_WATER, &events, out);
 	if (out->async_stdout == NULL) {
-		fields_free(out->fields);
-		field_list_free(out->field_list);
-		free(out);
+		output_free(out);
 		return (NULL);
 	}
 	if (o->cursor != NULL)
@@ -297,6 +318,18 @@ output_render(struct output *out, const struct bk_read_entry *e,
 	escaper_end_row(&out->escaper, b);
 	count_unread(out);
 	return (1);
+}
+
+int64_t
+output_nunread(const struct output *out)
+{
+	return (out->nunread);
+}
+
+struct fields *
+output_fields(const struct output *out)
+{
+	return (out->fields);
 }
 
 struct bk_bytes
@@ -462,12 +495,7 @@ output_close(struct output *out)
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);
-	bk_buf_fini(&out->coloured);
-	escaper_fini(&out->escaper);
-	short_fini(&out->short_format);
-	fields_free(out->fields);
-	field_list_free(out->field_list);
 	bk_printer_fini(&out->printer);
-	free(out);
+	output_free(out);
 	return (error);
 }

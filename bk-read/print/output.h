@@ -8,6 +8,9 @@
 
 struct output;
 
+/* Returns an output that can only render entries, or NULL when out of memory. */
+struct output *output_new(const struct options *o);
+void output_free(struct output *out); /* Accepts NULL. */
 /* failed() is called when a write fails or the reader closes the pipe (EPIPE);
  * output_error() gives the reason. */
 struct output *output_open(struct bk_loop *loop, const struct options *o,
@@ -24,6 +27,10 @@ int output_render(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b);
 /* Warns if entries that output_render() has seen have a key of -o beyond a flaw in JSON. */
 void output_warn_unread(const struct output *out, const struct options *o);
+/* Returns the number of those entries. */
+int64_t output_nunread(const struct output *out);
+/* Returns the parser for the keys of -o and --stats, or NULL if there are none. */
+struct fields *output_fields(const struct output *out);
 /* With --stats, returns its key's value in the entry that output_render() has just seen.
  * Sets *is_unread if the value is absent because the key lies beyond a flaw in JSON. */
 struct bk_bytes output_stats_value(const struct output *out, bool *is_unread);

@@ -123,6 +123,22 @@ print_in_turn(struct print_log *l, const struct bk_read_entry *e)
 	return (turn_continues(l, output_queued(l->printer->out) - before));
 }
 
+bool
+print_subtotal(struct print_log *l, const struct subtotal *sub)
+{
+	struct run *run = l->printer->run;
+	bool reaches_count = run->left >= 0 && run->left <= sub->nentries;
+
+	if (reaches_count || !tally_join(l->printer->tally, &sub->tally))
+		return (false);
+	l->position.printed = true;
+	run->nread += sub->nentries;
+	run->nbytes += sub->nbytes;
+	if (run->left > 0)
+		run->left -= sub->nentries;
+	return (true);
+}
+
 void
 print_tally(struct printer *p)
 {

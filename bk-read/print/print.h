@@ -3,7 +3,7 @@
 #define READ_PRINT_H
 
 #include "bk-read/print/checkpoint.h"
-#include "bk-read/print/tally.h"
+#include "bk-read/print/subtotal.h"
 
 struct printer {
 	struct run *run;
@@ -11,6 +11,8 @@ struct printer {
 	/* Updates the cursor file; NULL if none is being updated. */
 	struct checkpoint *checkpoint;
 	struct tally *tally; /* Counts the entries instead, unless NULL. */
+	struct subtotals
+	    *counter; /* The state of a sieve that counts, or NULL. */
 	/* Fires when a log has used up its turn; see print_next_round(). */
 	struct bk_timer *round;
 	/* Entries and the progress line appear together. */
@@ -39,6 +41,9 @@ bool print_entry(struct print_log *l, const struct bk_read_entry *e,
 /* Like print_entry(), for an entry of the current read. It also pauses a log whose
  * turn is over. */
 bool print_in_turn(struct print_log *l, const struct bk_read_entry *e);
+/* Like print_entry() for all entries of a subtotal, but without recording a position. Returns
+ * false if they must be passed singly instead. */
+bool print_subtotal(struct print_log *l, const struct subtotal *sub);
 /* Prints the result of --tally or --stats, and lets the cursor move once it has been read. */
 void print_tally(struct printer *p);
 /* Resumes the logs that print_in_turn() has paused. */

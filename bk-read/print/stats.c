@@ -36,26 +36,65 @@ slot_of(const struct stats *s, size_t row, enum amount_kind kind)
 					  &s->rows[row].numbers);
 }
 
-bool
-stats_add(struct stats *s, size_t row, const struct amount *a)
+/* Returns a summary, which no longer counts in s->size, or NULL when out of memory. */
+static struct summary *
+begin_change(struct stats *s, size_t row, enum amount_kind kind)
 {
 	struct summary **summary;
 
 	if (row == s->nrows) {
 		if (BK_ARRAY_GROW(s->rows, s->nrows) == -1)
-			return (false);
+			return (nullptr);
 		s->rows[s->nrows++] = (struct stats_row){0};
 		s->size += sizeof(*s->rows);
 	}
-	summary = slot_of(s, row, a->kind);
+	summary = slot_of(s, row, kind);
 	if (*summary == NULL &&
 	    (*summary = calloc(1, sizeof(**summary))) == NULL)
-		return (false);
+		return (nullptr);
 	s->size -= summary_size(*summary);
-	if (!summary_add(*summary, &a->number))
+	return (*summary);
+}
+
+bool
+stats_add(struct stats *s, size_t row, const struct amount *a)
+{
+	struct summary *summary = begin_change(s, row, a->kind);
+
+	if (summary == nullptr || !summary_add(summary, &a->number))
 		return (false);
-	s->size += summary_size(*summary);
+	s->size += summary_size(summary);
 	return (true);
+}
+
+static bool
+join_summary(struct stats *s, size_t row, enum amount_kind kind,
+    const struct summary *other)
+{
+	struct summary *summary;
+
+	if (other == nullptr)
+		return (true);
+	if ((summary = begin_change(s, row, kind)) == nullptr ||
+	    !summary_join(summary, other))
+		return (false);
+	s->size += summary_size(summary);
+	return (true);
+}
+
+bool
+stats_join_row(struct stats *s, size_t row, const struct stats_row *other)
+{
+	return (join_summary(s, row, AMOUNT_NUMBER, other->numbers) &&
+	    join_summary(s, row, AMOUNT_DURATION, other->durations));
+}
+
+void
+stats_join_skipped(struct stats *s, const struct stats *later)
+{
+	s->nunread += later->nunread;
+	for (size_t i = 0; i < AMOUNT_KINDS; i++)
+		skipped_values_join(&s->by_kind[i], &later->by_kind[i]);
 }
 
 static void

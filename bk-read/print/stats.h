@@ -27,6 +27,10 @@ bool stats_parse(struct stats *s, struct bk_bytes value, bool is_unread,
 /* Adds an amount to a row, which is new if it equals s->nrows. Returns false when out of
  * memory. */
 bool stats_add(struct stats *s, size_t row, const struct amount *a);
+/* Like stats_add(), for all amounts in a row of another struct. */
+bool stats_join_row(struct stats *s, size_t row, const struct stats_row *other);
+/* Adds what stats_parse() has counted in `later`. */
+void stats_join_skipped(struct stats *s, const struct stats *later);
 /* Chooses the kind, and warns of the values that it leaves out. */
 void stats_finish(struct stats *s, const char *key);
 /* Returns a row's summary of the chosen kind, or NULL if it is empty. */

@@ -84,33 +84,52 @@ value_of(int32_t bucket, struct decimal *d)
 }
 
 static bool
-set_extreme(struct number *extreme, const struct decimal *d)
+set_extreme(struct number *extreme, const struct number *n)
 {
-	uint8_t *digits = realloc((void *)extreme->digits, (size_t)d->n + 1);
+	size_t len = (size_t)(n->end - n->digits);
+	uint8_t *digits = realloc((void *)extreme->digits, len + 1);
 
 	if (digits == NULL)
 		return (false);
-	memcpy(digits, d->digits, (size_t)d->n);
-	*extreme = decimal_number(d);
-	extreme->digits = digits;
-	extreme->end = digits + d->n;
+	memcpy(digits, n->digits, len);
+	*extreme = (struct number){n->sign, n->exponent, digits, digits + len};
 	return (true);
+}
+
+/* Adds `count` numbers to the count and the extremes. */
+static inline bool
+add_range(struct summary *s, int64_t count, const struct number *min,
+    const struct number *max)
+{
+	bool is_min = s->count == 0 || number_compare(min, &s->min) < 0;
+	bool is_max = s->count == 0 || number_compare(max, &s->max) > 0;
+
+	s->count += count;
+	return ((!is_min || set_extreme(&s->min, min)) &&
+	    (!is_max || set_extreme(&s->max, max)));
 }
 
 bool
 summary_add(struct summary *s, const struct number *n)
 {
-	bool is_min = s->count == 0 || number_compare(n, &s->min) < 0;
-	bool is_max = s->count == 0 || number_compare(n, &s->max) > 0;
+	struct number trimmed;
 	struct decimal d;
 
 	assert(summary_accepts(n));
 	decimal_set(&d, n);
-	s->count++;
-	return ((!is_min || set_extreme(&s->min, &d)) &&
-	    (!is_max || set_extreme(&s->max, &d)) &&
+	trimmed = decimal_number(&d);
+	return (add_range(s, 1, &trimmed, &trimmed) &&
 	    add_to_sum(&s->limbs, &d) &&
 	    counters_add(&s->buckets, bucket_of(&d), 1));
+}
+
+bool
+summary_join(struct summary *s, const struct summary *other)
+{
+	assert(other->count > 0);
+	return (add_range(s, other->count, &other->min, &other->max) &&
+	    counters_join(&s->limbs, &other->limbs) &&
+	    counters_join(&s->buckets, &other->buckets));
 }
 
 size_t

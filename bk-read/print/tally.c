@@ -47,6 +47,15 @@ tally_init(struct tally *t, struct run *run)
 }
 
 void
+tally_init_part(struct tally *t, struct run *run)
+{
+	*t = (struct tally){.run = run,
+	    .from = INT64_MAX,
+	    .to = INT64_MIN,
+	    .is_part = true};
+}
+
+void
 tally_fini(struct tally *t)
 {
 	string_table_fini(&t->counts);
@@ -66,28 +75,42 @@ fail(struct tally *t, int status)
 static void
 fail_for_memory(struct tally *t)
 {
-	fail(t,
-	    bk_runtime_fail(BK_ENOMEM, "%s", options_tally_name(t->run->o)));
+	if (t->is_part)
+		t->has_failed = true;
+	else
+		fail(t,
+		    bk_runtime_fail(BK_ENOMEM, "%s",
+			options_tally_name(t->run->o)));
+}
+
+/* Extends the period of the rows to the times from `from` up to but excluding `to`. */
+static void
+cover(struct tally *t, int64_t from, int64_t to)
+{
+	const struct options *o = t->run->o;
+
+	/* A saved cursor can select entries before --since. */
+	t->from = MIN(t->from, from);
+	if (!o->by_time)
+		t->to = MAX(t->to, to);
+	if (!t->is_part && has_too_many_intervals(t)) {
+		bk_log(BK_LOG_ERROR, TOO_MANY_INTERVALS, options_tally_name(o),
+		    INTERVALS_MAX);
+		fail(t, EX_DATAERR);
+	}
 }
 
 /* Makes the interval of this time the current one. */
 static void
 enter_interval(struct tally *t, int64_t ms)
 {
-	const struct options *o = t->run->o;
-
 	ms = MAX(MIN(ms, TIME_MAX), -TIME_MAX);
-	t->start = interval_start(ms, o->every);
-	t->end = interval_end(ms, o->every);
-	/* A saved cursor can select entries before --since. */
-	t->from = MIN(t->from, ms);
-	if (!o->by_time)
-		t->to = MAX(t->to, ms + 1);
-	if (has_too_many_intervals(t)) {
-		bk_log(BK_LOG_ERROR, TOO_MANY_INTERVALS, options_tally_name(o),
-		    INTERVALS_MAX);
-		fail(t, EX_DATAERR);
+	if (ms < t->start || ms >= t->end) {
+		t->start = interval_start(ms, t->run->o->every);
+		t->end = interval_end(ms, t->run->o->every);
 	}
+	if (ms < t->from || ms >= t->to)
+		cover(t, ms, ms + 1);
 }
 
 /* Returns the item for the value in t->key, which begins with space for the interval, or
@@ -106,11 +129,16 @@ find_item(struct tally *t)
 	return (t->last);
 }
 
+size_t
+tally_size(const struct tally *t)
+{
+	return (string_table_size(&t->counts) + t->stats.size);
+}
+
 static void
 check_size(struct tally *t)
 {
-	if (string_table_size(&t->counts) + t->stats.size <=
-	    (size_t)MEMORY_MAX_MIB << 20)
+	if (t->is_part || tally_size(t) <= (size_t)MEMORY_MAX_MIB << 20)
 		return;
 	bk_log(BK_LOG_ERROR,
 	    "%s allows at most %d MiB of distinct values, which %zu values exceed; select fewer entries, or print less with -o",
@@ -129,6 +157,22 @@ count_entry(struct tally *t)
 		check_size(t);
 }
 
+/* Returns the index in t->stats of an item's row, which may be new. */
+static size_t
+stats_row_of(const struct tally *t, struct string_item *item)
+{
+	if (item->count == 0)
+		item->count = (int64_t)t->stats.nrows + 1;
+	return ((size_t)item->count - 1);
+}
+
+static bool
+surveys_stats_key(const struct tally *t)
+{
+	return (
+	    t->stats_key != nullptr && !key_survey_is_complete(t->stats_key));
+}
+
 static void
 summarize_value(struct tally *t, const struct output *out,
     struct bk_bytes payload)
@@ -138,25 +182,21 @@ summarize_value(struct tally *t, const struct output *out,
 	struct string_item *item;
 	struct amount amount;
 
-	if (!key_survey_is_complete(t->stats_key))
+	if (surveys_stats_key(t))
 		(void)key_survey_add(t->stats_key, payload);
 	if (!stats_parse(&t->stats, value, is_unread, &amount))
 		return;
-	/* With --stats, an item's count is the index of its row in t->stats, plus 1. */
-	if ((item = find_item(t)) != NULL && item->count == 0)
-		item->count = (int64_t)t->stats.nrows + 1;
-	if (item != NULL &&
-	    stats_add(&t->stats, (size_t)item->count - 1, &amount))
+	if ((item = find_item(t)) != NULL &&
+	    stats_add(&t->stats, stats_row_of(t, item), &amount))
 		check_size(t);
 	else
 		fail_for_memory(t);
 }
 
-bool
-tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
+int
+tally_render(struct tally *t, struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac)
 {
-	bool has_intervals = t->run->o->every > 0;
 	int result = -1;
 
 	t->key.end = 0;
@@ -164,18 +204,67 @@ tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
 		result = output_render(out, e, ledger_id, name, lac, &t->key);
 	if (result == -1)
 		fail_for_memory(t);
-	if (result != 1)
-		return (false);
+	return (result);
+}
+
+void
+tally_add_rendered(struct tally *t, const struct output *out,
+    const struct bk_read_entry *e)
+{
+	bool has_intervals = t->run->o->every > 0;
+
 	if (has_intervals && e->time_ms == BK_TIME_UNKNOWN) {
 		t->untimed++;
-		return (true);
+		return;
 	}
-	if (has_intervals && (e->time_ms < t->start || e->time_ms >= t->end))
+	if (has_intervals)
 		enter_interval(t, e->time_ms);
 	if (t->run->o->stats != NULL)
 		summarize_value(t, out, e->payload);
 	else
 		count_entry(t);
+}
+
+bool
+tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
+    int64_t ledger_id, const char *name, int64_t lac)
+{
+	if (tally_render(t, out, e, ledger_id, name, lac) != 1)
+		return (false);
+	tally_add_rendered(t, out, e);
+	return (true);
+}
+
+/* Returns false when out of memory. */
+static bool
+join_item(struct tally *t, const struct tally *part,
+    const struct string_item *item)
+{
+	t->last = string_table_add(&t->counts, string_of(&part->counts, item));
+	if (t->last == nullptr)
+		return (false);
+	if (t->run->o->stats != nullptr)
+		return (stats_join_row(&t->stats, stats_row_of(t, t->last),
+		    &part->stats.rows[item->count - 1]));
+	t->last->count += item->count;
+	return (true);
+}
+
+bool
+tally_join(struct tally *t, const struct tally *part)
+{
+	assert(part->is_part && !t->is_part);
+	if (part->has_failed || surveys_stats_key(t))
+		return (false);
+	t->untimed += part->untimed;
+	stats_join_skipped(&t->stats, &part->stats);
+	if (part->from != INT64_MAX)
+		cover(t, part->from, part->to);
+	for (size_t i = 0; i < part->counts.n && !t->has_failed; i++)
+		if (join_item(t, part, &part->counts.items[i]))
+			check_size(t);
+		else
+			fail_for_memory(t);
 	return (true);
 }
 

@@ -20,7 +20,8 @@ struct tally {
 	/* Empty intervals get rows from the time `from` up to but excluding `to`. */
 	int64_t from, to;
 	int64_t untimed; /* The number of entries that are in no interval. */
-	bool has_failed;
+	/* A part belongs to a search thread. It has no limits, and reports nothing. */
+	bool is_part, has_failed;
 };
 
 struct tally_row {
@@ -31,11 +32,22 @@ struct tally_row {
 
 /* Exits with a usage error if the period has too many intervals. */
 void tally_init(struct tally *t, struct run *run);
+void tally_init_part(struct tally *t, struct run *run);
 void tally_fini(struct tally *t); /* Accepts a zeroed tally. */
 /* Counts an entry, or returns false if --journal hides it. Stops the run at a limit. */
 bool tally_add(struct tally *t, struct output *out,
     const struct bk_read_entry *e, int64_t ledger_id, const char *name,
     int64_t lac);
+/* The two steps of tally_add(). The first returns the result of output_render(). */
+int tally_render(struct tally *t, struct output *out,
+    const struct bk_read_entry *e, int64_t ledger_id, const char *name,
+    int64_t lac);
+void tally_add_rendered(struct tally *t, const struct output *out,
+    const struct bk_read_entry *e);
+/* Adds a part to the total. Returns false if its entries must be added singly instead. */
+bool tally_join(struct tally *t, const struct tally *part);
+/* Returns about how many bytes the rows take. */
+size_t tally_size(const struct tally *t);
 /* Ends the counting. Returns false if the result is incomplete because of a limit. */
 bool tally_finish(struct tally *t);
 /* Calls `visit` for each row of a finished tally in order, until it returns false. Returns

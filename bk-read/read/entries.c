@@ -67,6 +67,7 @@ read_run(void *arg, int64_t last, struct bk_read_options *options)
 		return (BK_OK);
 	}
 	options->sieve = r->run->sieve;
+	options->total = filter_total(&r->filter);
 	if (r->o->context > 0)
 		return (search_with_context(&t, last, options));
 	return (transfer_run(&t, last, options));

@@ -37,7 +37,7 @@ struct run {
 	const struct options *o;
 	struct bk_runtime *s;
 	struct bk_progress *progress;
-	struct bk_sieve *sieve; /* Applies --find and --grep, or is NULL. */
+	struct bk_sieve *sieve; /* Searches or counts entries, or is NULL. */
 	/* Looks for the keys of -o in the selected entries, or is NULL. */
 	struct key_survey *format_keys;
 	/* The scouts of all sources, and their entries; see scouts.c. */

@@ -95,7 +95,8 @@ start_scout(struct selection *s, const struct scout_span *span)
 	*scout = (struct scout){.ledger_id = span->ledger_id,
 	    .entries = MIN(n, SCOUT_ENTRIES),
 	    .reader = bk_scout_new(span->reader, span->entries.first,
-		span->entries.end - 1, run->sieve)};
+		span->entries.end - 1, run->sieve,
+		filter_total(&s->reading.filter))};
 	if (scout->reader == NULL) {
 		free(scout);
 		return (false);

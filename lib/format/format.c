@@ -4,6 +4,7 @@
  */
 #include "format/format_impl.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -288,14 +289,13 @@ bk_local_time(int64_t ms, bool with_ms, char text[BK_LOCAL_TIME])
 static void
 warn_encoding(const struct bk_piece *p)
 {
-	static thread_local bool warned;
+	static atomic_bool warned;
 
-	if (!warned)
+	if (!warned && !atomic_exchange(&warned, true))
 		bk_log(BK_LOG_WARNING,
 		    "option --format: {%s} has no effect on %%%c%s; remove it",
 		    encodings[p->encoding], p->letter,
 		    p->key != NULL ? "KEY}" : "");
-	warned = true;
 }
 
 static int

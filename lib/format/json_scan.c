@@ -13,19 +13,29 @@
 #define REPLACEMENT 0xfffd
 #define INLINE static inline __attribute__((always_inline))
 
+#ifdef __SSE2__
+/* Return a bit for each quote and backslash in the 16 bytes from p on. */
+INLINE unsigned
+vector_specials(const uint8_t *p)
+{
+	__m128i v = _mm_loadu_si128((const void *)p);
+
+	return (
+	    (unsigned)_mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')) |
+		_mm_cmpeq_epi8(v, _mm_set1_epi8('\\'))));
+}
+#endif
+
 /* Return the first quote or backslash from p on, or else `end`. */
 INLINE const uint8_t *
 find_special(const uint8_t *p, const uint8_t *end)
 {
 #ifdef __SSE2__
 	for (; end - p >= (ptrdiff_t)sizeof(__m128i); p += sizeof(__m128i)) {
-		__m128i v = _mm_loadu_si128((const void *)p);
-		int mask =
-		    _mm_movemask_epi8(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')) |
-			_mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
+		unsigned mask = vector_specials(p);
 
 		if (mask != 0)
-			return (p + (unsigned)__builtin_ctz((unsigned)mask));
+			return (p + (unsigned)__builtin_ctz(mask));
 	}
 #endif
 	while (p < end && *p != '"' && *p != '\\')
@@ -387,41 +397,111 @@ ends_value(uint8_t c)
 	return (c == '"' || c == '}' || c == ']' || c == 'e' || c == 'l');
 }
 
-/* Skip the members that s->initials rules out, as long as they have the usual form: a key
- * without escapes, and a scalar. This takes most of the time of a search. */
-INLINE void
-skip_unwanted(struct bk_json_scan *s)
-{
-	const uint8_t *p = s->at, *end = s->end;
+/* Visits the quotes and backslashes of a text. Finding a block of them at once is faster than
+ * find_special(), whose every search must wait for the previous one. */
+struct specials {
+	const uint8_t *start, *block, *end;
+	uint64_t unvisited; /* One bit for each byte of the block. */
+};
 
-	if (s->has_begun && (p == end || *p++ != ','))
+constexpr ptrdiff_t BLOCK = 64;
+
+INLINE void
+load_block(struct specials *s, const uint8_t *block)
+{
+	ptrdiff_t len = s->end - block < BLOCK ? s->end - block : BLOCK;
+
+	s->block = block;
+	s->unvisited = 0;
+#ifdef __SSE2__
+	/* The last block is loaded together with the bytes before it. */
+	if (block + len - s->start >= BLOCK) {
+		const uint8_t *p = block + len - BLOCK;
+
+		s->unvisited = (vector_specials(p) |
+				   (uint64_t)vector_specials(p + 16) << 16 |
+				   (uint64_t)vector_specials(p + 32) << 32 |
+				   (uint64_t)vector_specials(p + 48) << 48) >>
+		    (BLOCK - len);
 		return;
-	while (end - p > 2) {
-		p += *p == ' ';
-		if (*p != '"' || s->initials[p[1]])
-			return;
-		p = find_special(p + 1, end);
-		if (end - p < 4 || p[0] != '"' || p[1] != ':' ||
-		    (p = skip_scalar(p + 2 + (p[2] == ' '), end)) == NULL ||
-		    p == end || (*p != ',' && *p != '}'))
-			return;
-		s->at = p;
-		s->has_begun = true;
-		if (*p++ != ',')
-			return;
 	}
+#endif
+	for (const uint8_t *p = block;
+	     (p = find_special(p, block + len)) < block + len; p++)
+		s->unvisited |= UINT64_C(1) << (p - block);
+}
+
+/* Return the next quote or backslash, or else the end. */
+INLINE const uint8_t *
+next_special(struct specials *s)
+{
+	const uint8_t *p;
+
+	while (__builtin_expect(s->unvisited == 0, 0)) {
+		if (s->end - s->block <= BLOCK)
+			return (s->end);
+		load_block(s, s->block + BLOCK);
+	}
+	p = s->block + (unsigned)__builtin_ctzll(s->unvisited);
+	s->unvisited &= s->unvisited - 1;
+	return (p);
+}
+
+size_t
+bk_json_next_plain(struct bk_json_scan *s, const bool initials[UINT8_MAX + 1],
+    struct bk_json_member *members, size_t max)
+{
+	const uint8_t *p = s->at, *end = s->end, *last = nullptr;
+	struct specials specials = {.start = p, .end = end};
+	size_t n = 0;
+
+	if (p == end || (s->has_begun && *p != ','))
+		return (0);
+	load_block(&specials, p);
+	for (p += s->has_begun; n < max; p++) {
+		const uint8_t *key = next_special(&specials);
+		const uint8_t *key_end = next_special(&specials), *value;
+
+		if (end - key_end < 4 || *key != '"' ||
+		    (key != p && (key != p + 1 || *p != ' ')) ||
+		    memcmp(key_end, "\":", 2) != 0)
+			break;
+		value = key_end + 2;
+		if (*value == ' ')
+			value++;
+		if (*value == '"') {
+			(void)next_special(&specials);
+			p = next_special(&specials);
+			if (p == end || *p++ != '"')
+				break;
+		} else if ((p = skip_scalar(value, end)) == nullptr) {
+			break;
+		}
+		if (p == end || (*p != ',' && *p != '}'))
+			break;
+		if (initials[key[1]])
+			members[n++] =
+			    (struct bk_json_member){.key = {key + 1,
+							(size_t)(key_end - key -
+							    1)},
+				.value = {value, (size_t)(p - value)}};
+		last = p;
+		if (*p != ',')
+			break;
+	}
+	if (last != nullptr) {
+		s->at = last;
+		s->has_begun = true;
+	}
+	return (n);
 }
 
 bool
 bk_json_next_lenient(struct bk_json_scan *s, struct bk_json_member *m)
 {
-	const uint8_t *p, *end = s->end, *value, *flaw;
-	uint8_t c;
+	const uint8_t *p = s->at, *end = s->end, *value, *flaw;
+	uint8_t c = peek(&p, end);
 
-	if (s->initials != NULL)
-		skip_unwanted(s);
-	p = s->at;
-	c = peek(&p, end);
 	m->key = m->value = (struct bk_bytes){0};
 	if (c != 0 && c == s->closer) {
 		s->at = p + 1;

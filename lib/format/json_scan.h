@@ -37,10 +37,7 @@ struct bk_json_scan {
 	bool has_begun; /* A member has been read. */
 	/* The closer has been read, and only white space follows it. */
 	bool is_valid;
-	/* These are for bk_json_next_lenient(). If `initials` is not NULL, it may skip a member
-	 * of an object whose key begins with a byte that is false in this table. */
-	const bool *initials;
-	const uint8_t *flaw;
+	const uint8_t *flaw; /* See bk_json_next_lenient(). */
 };
 
 struct bk_json_member {
@@ -66,6 +63,12 @@ bool bk_json_next(struct bk_json_scan *s, struct bk_json_member *m);
  * value began.
  */
 bool bk_json_next_lenient(struct bk_json_scan *s, struct bk_json_member *m);
+/* Do the work of bk_json_next_lenient() in an object much faster, for as long as the members
+ * have the usual form: a key and a scalar without escapes. Store up to `max` of those whose key
+ * begins with a byte that is true in `initials`, and return their number. */
+size_t bk_json_next_plain(struct bk_json_scan *s,
+    const bool initials[UINT8_MAX + 1], struct bk_json_member *members,
+    size_t max);
 /* Remove the next string, bracket, comma or colon from *rest, with any text before it.
  * Return its first byte, or 0 if there is none or the string is not closed. Set *string
  * to the text between a string's quotes. */

@@ -18,6 +18,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
+from itertools import groupby
+from pathlib import Path
 from zoneinfo import ZoneInfo
 
 import figures
@@ -46,6 +48,8 @@ OPERATORS: dict[str, Callable[[int, int], bool]] = {
     "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge,
     "=": operator.eq, "!=": operator.ne}
 QUERIES = 20
+# These logs are large enough for the search threads.
+LARGE_ENTRIES, LARGE_QUERIES = 8000, 30
 
 # The start of an interval, a count, the output of -o, and the figures of --stats by name.
 Row = tuple[int | None, int, str | None, dict[str, Decimal | None]]
@@ -74,13 +78,13 @@ def to_line(r: Record) -> str:
                     for key, value in fields.items()) + "\n"
 
 
-def store(name: str, change: int) -> list[Record]:
+def store(name: str, change: int, is_large: bool) -> list[Record]:
     """Stores three logs, whose times cluster around the change and on round minutes."""
     records = []
     draw = figures.source(rng)
     for log in f"{name}.access", f"{name}.json", f"{name}.logfmt":
         own = []
-        for _ in range(300):
+        for _ in range(LARGE_ENTRIES if is_large else 300):
             reach = rng.choice([600, 3 * HOUR, 3 * DAY])
             ms = (change + rng.randint(-reach, reach)) * 1000 + rng.randrange(1000)
             if rng.random() < 0.3:
@@ -96,7 +100,10 @@ def store(name: str, change: int) -> list[Record]:
                 fields["took"] = took.text
             own.append(Record(log, ms, fields, took))
         own.sort(key=lambda r: r.ms + rng.randrange(60_000))
-        subprocess.run(["bk-add", "-q", "--line-time", "--roll-size", "10k", log],
+        layout = ["--roll-size", "10k"]
+        if is_large:
+            layout = ["--roll-size", rng.choice(["300k", "9M"]), "-W2", f"-E{rng.randint(2, 3)}"]
+        subprocess.run(["bk-add", "-q", "--line-time", *layout, log],
                        input="".join(map(to_line, own)).encode(), check=True)
         if rng.random() < 0.5:
             subprocess.run(["bk-ledger", "index", "-q", log], check=True)
@@ -168,10 +175,24 @@ def to_text(row: Row, zone: ZoneInfo, has_values: bool) -> str:
     return "\t".join(map(str, cells))
 
 
+def limit_number(args: list[str], records: list[Record]) -> list[Record]:
+    """May add -n and -c to the arguments, and returns the records that remain."""
+    if rng.random() < 0.3:
+        n, skips = rng.randint(1, len(records) // 3 + 1), rng.random() < 0.5
+        args += ["-n", f"+{n}" if skips else str(n)]
+        logs = [list(own) for _, own in groupby(records, lambda r: r.log)]
+        records = [r for own in logs for r in (own[n:] if skips else own[-n:])]
+    if "--merge" not in args and rng.random() < 0.3:
+        n = rng.randint(1, len(records) + 1)
+        args += ["-c", str(n)]
+        records = records[:n]
+    return records
+
+
 def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool:
     """Checks one random query, and returns whether it has selected an entry."""
     mode = rng.choice(["--tally", "--stats=took"])
-    args = ["bk-read", mode, "--match", f"{name}.*"] + ["--merge"] * rng.randrange(2)
+    args = ["bk-read", mode, "--match", f"{name}.*"] + ["--merge"] * (rng.random() < 0.25)
     if rng.random() < 0.6:
         sign, limit = rng.choice(list(OPERATORS)), rng.choice([404, 500, 502])
         args += ["--where", f"status{sign}{limit}"]
@@ -180,6 +201,10 @@ def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool
         key, text = rng.choice([("path", rng.choice(PATHS)), ("note", "two words")])
         args += ["--where", f'{key}="{text}"']
         records = [r for r in records if r.fields.get(key) == text]
+    if rng.random() < 0.2:
+        text = rng.choice(PATHS)
+        args += ["--unless", f"path={text}"]
+        records = [r for r in records if r.fields["path"] != text]
     length = rng.choice([None, None, HOUR, DAY, *LENGTHS])
     period = None
     if length:
@@ -193,6 +218,14 @@ def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool
         args += ["--since", f"@{since}"]
         args += rng.choice([["--until", f"@{until}"], ["--for", f"{until - since}s"]])
         records = [r for r in records if since <= r.ms // 1000 < until]
+    # With a cursor, an earlier run counts this many entries.
+    counted = 0
+    if period is None and "--merge" not in args and rng.random() < 0.3:
+        counted = rng.randint(1, len(records) + 1)
+        args += ["--cursor", "cursor"]
+        records = records[counted:]
+    else:
+        records = limit_number(args, records)
     formats: dict[str, Callable[[Record], str]] = {
         "%n %{path}": lambda r: f"{r.log} {r.fields['path']}",
         r"%{status}\n": lambda r: r.fields["status"] + "\n",
@@ -205,11 +238,16 @@ def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool
     args += ["-o", form] if form else []
 
     def run(*more: str) -> list[str]:
+        if counted:
+            Path("cursor").unlink(missing_ok=True)
+            subprocess.run([*args, "-c", str(counted)], capture_output=True, check=True)
         done = subprocess.run([*args, *more], env={**os.environ, "TZ": zone.key},
                               encoding="utf-8", capture_output=True)
         warned = re.findall(r"skipped (\d+) \w+ whose value is not a (\w+)", done.stderr)
         if done.returncode != 0 or warned != [(str(skipped), kind)] * (skipped > 0):
             sys.exit(f"FAILED: {args}: {skipped} values are not a {kind}: {done.stderr}")
+        if counted and subprocess.check_output(["bk-read", *args[2:4], "--cursor=cursor"]):
+            sys.exit(f"FAILED: {args}: the cursor is not at the end")
         return done.stdout.splitlines()
 
     as_printed = sorted(rows, key=lambda row: (row[0], -row[1], escape(row[2]).encode()))
@@ -223,14 +261,15 @@ def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool
 
 
 def main() -> None:
-    selected = 0
+    selected, large = 0, rng.randrange(len(CHANGES))
     for number, (key, time) in enumerate(CHANGES):
         change = int(datetime.fromisoformat(f"{time}+00:00").timestamp())
         zone, name = ZoneInfo(key), f"zone{number}"
         before, after = (datetime.fromtimestamp(change - i, zone) for i in (1, 0))
         assert before.utcoffset() != after.utcoffset() or number >= len(CHANGES) - 2, key
-        records = store(name, change)
-        selected += sum(check(name, zone, change, records) for _ in range(QUERIES))
+        records = store(name, change, number == large)
+        queries = LARGE_QUERIES if number == large else QUERIES
+        selected += sum(check(name, zone, change, records) for _ in range(queries))
     assert selected > len(CHANGES) * QUERIES / 2
 
 

@@ -79,6 +79,64 @@ damage(struct bk_buf *b)
 		b->data[at] = (uint8_t)bytes[below(sizeof(bytes))];
 }
 
+/* Returns whether bk_json_next_plain() does what bk_json_next_lenient() would. */
+static bool
+plain_agrees(struct bk_bytes text, size_t *nplain)
+{
+	struct bk_json_scan slow = bk_json_scan(text), fast = slow;
+	struct bk_json_member got[3], want;
+	bool initials[UINT8_MAX + 1];
+
+	memset(initials, true, sizeof(initials));
+	do {
+		size_t n =
+		    bk_json_next_plain(&fast, initials, got, LENGTH(got));
+
+		for (size_t i = 0; i < n; i++, ++*nplain)
+			if (!bk_json_next_lenient(&slow, &want) ||
+			    want.key_has_escapes ||
+			    !bk_bytes_equal(got[i].key, want.key) ||
+			    !bk_bytes_equal(got[i].value, want.value))
+				return (false);
+		if (fast.at != slow.at || fast.has_begun != slow.has_begun)
+			return (false);
+	} while (bk_json_next_lenient(&fast, &want) &&
+	    bk_json_next_lenient(&slow, &want));
+	return (true);
+}
+
+static void
+test_plain(void)
+{
+	static const char *const values[] = {"\"\"", "\"a,b\"", "7", "-1.5e3",
+	    "null", " \"sixteen letters.\"", " 0", "\"\\\"\"", "[1]",
+	    "\"This string is so long that a block of 64 bytes can lie inside it.\""};
+	size_t nplain = 0;
+
+	tap_case("the fast scan of plain members agrees with the general one");
+	for (unsigned short i = 0; i < DOCUMENTS; i++) {
+		struct bk_buf b = {0};
+
+		memcpy(seed, (unsigned short[]){i, i, 2}, sizeof(seed));
+		for (size_t k = 0, n = 1 + below(20); k < n; k++) {
+			bk_buf_printf(&b, "%s\"%.*s\":",
+			    k == 0       ? "{" :
+				below(2) ? "," :
+					   ", ",
+			    (int)below(6), "key\\n");
+			PUT_ONE(&b, values);
+		}
+		bk_buf_put_u8(&b, '}');
+		if (below(2))
+			damage(&b);
+		ok(b.data[0] != '{' ||
+			plain_agrees(bk_buf_content(&b), &nplain),
+		    "seed %d: %.*s", i, (int)b.end, b.data);
+		bk_buf_fini(&b);
+	}
+	ok(nplain > DOCUMENTS, "%zu members were plain", nplain);
+}
+
 static void
 test_random(bool damages)
 {
@@ -151,6 +209,7 @@ main(void)
 {
 	test_random(false);
 	test_random(true);
+	test_plain();
 	test_escapes();
 	test_depth();
 	return (tap_done());

@@ -108,6 +108,15 @@ struct bk_read_entry {
  * The callback may free the reader, in which case its result is ignored. */
 typedef bool bk_entry_cb(void *arg, const struct bk_read_entry *entry);
 
+/* Receives the counts of a sieve's counter; see sieve.h. It must outlive the sieve. */
+struct bk_sieve_total {
+	const char *log; /* This is passed to the counter. */
+	/* Take the counts of the next entries, which are then delivered as BK_NO_MATCH. Return
+	 * false to have them delivered singly instead. It must not free the reader. */
+	bool (*accept)(void *arg, const void *counts);
+	void *arg;
+};
+
 struct bk_read_options {
 	bool unconfirmed;   /* also read above the LAC of an open ledger */
 	const char *bookie; /* read only from this bookie; may be NULL */
@@ -123,6 +132,7 @@ struct bk_read_options {
 	/* Search the entries, unless NULL; see sieve.h. Of consecutive entries that do not
 	 * match, all but the last may be omitted. */
 	struct bk_sieve *sieve;
+	const struct bk_sieve_total *total; /* may be NULL */
 };
 
 /*
@@ -155,7 +165,7 @@ bool bk_reader_prefetch(struct bk_reader *r);
  * result is a reader of its own, a scout, which holds about 1 MiB and does not depend on `r`.
  * Return NULL if memory runs out or the link is busy. */
 struct bk_reader *bk_scout_new(struct bk_reader *r, int64_t first, int64_t last,
-    struct bk_sieve *sieve);
+    struct bk_sieve *sieve, const struct bk_sieve_total *total);
 /* Let the next read continue the work of a scout of the same ledger. The reader takes over
  * the scout, which may be NULL. */
 void bk_reader_take_scout(struct bk_reader *r, struct bk_reader *scout);

@@ -149,6 +149,7 @@ struct bk_range {
 	int visits;
 	/* In a search, `each` tests an entry and passes it to `found`. */
 	struct bk_sieve *sieve;
+	const struct bk_sieve_total *total;
 	bk_entry_cb *found;
 	bool sparse; /* only the reader's `candidates` are fetched */
 	bk_entry_cb *each;

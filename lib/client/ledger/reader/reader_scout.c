@@ -40,11 +40,12 @@ move_window(struct bk_reader *to, struct bk_reader *from)
 
 struct bk_reader *
 bk_scout_new(struct bk_reader *r, int64_t first, int64_t last,
-    struct bk_sieve *sieve)
+    struct bk_sieve *sieve, const struct bk_sieve_total *total)
 {
 	const struct bk_read_options o = {.window_entries = SCOUT_FETCHES,
 	    .window_bytes = SCOUT_BYTES,
-	    .sieve = sieve};
+	    .sieve = sieve,
+	    .total = total};
 	struct bk_flow flow = bk_flow_of(r->c->env, NULL, BK_DOWNLOAD);
 	struct bk_reader *scout;
 

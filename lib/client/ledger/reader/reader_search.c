@@ -89,6 +89,8 @@ start_job(struct bk_reader *r, struct bk_fetch *f, int64_t first)
 	    .result_bytes = r->window.max_bytes /
 		(r->is_scout ? SCOUT_RESULT_SHARE : RESULT_SHARE),
 	    .is_scan = r->range.keyring == NULL && !is_selective(r),
+	    .total = r->range.total,
+	    .is_striped = r->window.nlanes > 1,
 	    .ready = on_searched,
 	    .arg = f,
 	};
@@ -159,7 +161,8 @@ bk_search_deliver(struct bk_reader *r, struct bk_fetch *f)
 	if (f->search == NULL)
 		start_job(r, f, r->range.head);
 	if (f->search == NULL || bk_sieve_job_is_running(f->search) ||
-	    !bk_sieve_job_get(f->search, r->range.head, &e))
+	    !bk_sieve_job_get(f->search, r->range.head, r->range.last,
+		r->range.total, &e))
 		return (false);
 	if (!r->closed)
 		r->lac = MAX(r->lac, e.header.lac);

@@ -18,6 +18,8 @@
 #define BULK_ENTRIES 4096
 /* In a scan, other jobs run meanwhile, so the sizes are divided by this. */
 #define SCAN_DIVISOR 16
+/* Counts may take this multiple of `result_bytes`, because they rarely get that large. */
+constexpr size_t COUNTS_FACTOR = 8;
 
 /* The working memory of one thread. */
 struct searcher {
@@ -36,12 +38,13 @@ struct searcher {
 struct bk_sieve {
 	struct bk_loop *loop;
 	const struct bk_sieve_ops *ops;
+	struct bk_sieve_counter counter;
 	int64_t progress;
 	struct searcher own, threads[THREADS_MAX];
 	int nthreads;
 };
 
-/* One entry, or consecutive entries that do not match. */
+/* One entry, or consecutive entries that do not match or have been counted. */
 struct result {
 	int64_t first;
 	/* The header of the last entry, and the highest time. */
@@ -50,6 +53,7 @@ struct result {
 	size_t offset; /* The payload's place in the `payloads` of the job. */
 	uint32_t len;
 	enum bk_match match;
+	void *counts; /* NULL unless some of the entries have been counted. */
 };
 
 struct bk_sieve_job {
@@ -63,6 +67,12 @@ struct bk_sieve_job {
 	struct result *results;
 	size_t nresults, capacity, taken;
 	struct bk_buf payloads;
+	/* Further matches may join the counts of the last result. */
+	bool is_counting;
+	/* No counts have begun in this batch. This limits their cost if many entries must be
+	 * delivered. */
+	bool may_begin_counts;
+	size_t counts_bytes; /* The size of the counts that have ended. */
 };
 
 struct bk_sieve *
@@ -80,6 +90,12 @@ bk_sieve_new(struct bk_loop *loop, const struct bk_sieve_ops *ops, void *state)
 	    CPU_COUNT(&cpus) > 1)
 		s->nthreads = MIN(CPU_COUNT(&cpus), THREADS_MAX);
 	return (s);
+}
+
+void
+bk_sieve_set_counter(struct bk_sieve *s, const struct bk_sieve_counter *counter)
+{
+	s->counter = *counter;
 }
 
 static void
@@ -158,6 +174,21 @@ judge(const struct bk_sieve_ops *ops, struct searcher *t,
 	return (ops->test(t->state, (struct bk_bytes){data, len}));
 }
 
+static inline bool
+follows(const struct result *r, const struct bk_batch_entry *e)
+{
+	return (r->header.entry_id + 1 == e->header.entry_id);
+}
+
+static inline void
+extend(struct result *r, const struct bk_batch_entry *e)
+{
+	r->header.entry_id++;
+	r->header.lac = e->header.lac;
+	r->header.length = e->header.length;
+	r->time_ms = MAX(r->time_ms, e->time_ms);
+}
+
 /* Return false if the job must stop. */
 static bool
 add_result(struct bk_sieve_job *job, const struct bk_batch_entry *e,
@@ -169,12 +200,9 @@ add_result(struct bk_sieve_job *job, const struct bk_batch_entry *e,
 	if (match == BK_NO_MATCH && job->nresults > 0) {
 		struct result *last = &job->results[job->nresults - 1];
 
-		if (last->match == BK_NO_MATCH &&
-		    last->header.entry_id + 1 == e->header.entry_id) {
-			last->header.entry_id++;
-			last->header.lac = e->header.lac;
-			last->header.length = e->header.length;
-			last->time_ms = MAX(last->time_ms, e->time_ms);
+		if (last->match == BK_NO_MATCH && last->counts == nullptr &&
+		    follows(last, e)) {
+			extend(last, e);
 			return (true);
 		}
 	}
@@ -184,9 +212,79 @@ add_result(struct bk_sieve_job *job, const struct bk_batch_entry *e,
 	    (len > 0 && bk_buf_put(&job->payloads, e->payload.data, len) != 0))
 		return (false);
 	job->results[job->nresults++] = (struct result){e->header.entry_id,
-	    e->header, e->time_ms, offset, (uint32_t)len, match};
+	    e->header, e->time_ms, offset, (uint32_t)len, match, nullptr};
 	/* Tests that fail are slow, so the user should learn of the first at once. */
 	return (match != BK_MATCH_FAILED);
+}
+
+static size_t
+counts_size(const struct bk_sieve_job *job)
+{
+	return (job->counts_bytes +
+	    (job->is_counting ? job->sieve->counter.size(
+				    job->results[job->nresults - 1].counts) :
+				0));
+}
+
+static void
+end_counts(struct bk_sieve_job *job)
+{
+	job->counts_bytes = counts_size(job);
+	job->is_counting = false;
+}
+
+static bool
+count_match(const struct bk_sieve_job *job, struct searcher *t,
+    const struct bk_batch_entry *e, void **counts)
+{
+	const struct bk_read_entry entry = {.entry_id = e->header.entry_id,
+	    .payload = e->payload,
+	    .header = e->header,
+	    .time_ms = e->time_ms};
+
+	return (job->sieve->counter.count(t->state, counts, &entry,
+	    job->in.total->log));
+}
+
+static bool
+begin_counts(struct bk_sieve_job *job, struct searcher *t,
+    const struct bk_batch_entry *e)
+{
+	struct result r = {e->header.entry_id, e->header, e->time_ms,
+	    .match = BK_NO_MATCH};
+
+	job->may_begin_counts = false;
+	job->is_counting = count_match(job, t, e, &r.counts) &&
+	    BK_ARRAY_RESERVE(job->results, job->capacity, job->nresults + 1) ==
+		0;
+	if (job->is_counting)
+		job->results[job->nresults++] = r;
+	else if (r.counts != nullptr)
+		job->sieve->counter.free(r.counts);
+	return (job->is_counting);
+}
+
+/* Add an entry to a result with counts. Return false if it needs a result without. */
+static inline bool
+add_to_counts(struct bk_sieve_job *job, struct searcher *t,
+    const struct bk_batch_entry *e, enum bk_match match)
+{
+	const struct bk_sieve_counter *c = &job->sieve->counter;
+	bool is_in_period = e->time_ms >= c->since && e->time_ms < c->until;
+	bool may_count = is_in_period && match == BK_MATCH;
+
+	if (job->is_counting) {
+		struct result *last = &job->results[job->nresults - 1];
+
+		if (follows(last, e) &&
+		    (may_count ? count_match(job, t, e, &last->counts) :
+				 is_in_period && match == BK_NO_MATCH)) {
+			extend(last, e);
+			return (true);
+		}
+		end_counts(job);
+	}
+	return (may_count && job->may_begin_counts && begin_counts(job, t, e));
 }
 
 /* Verify the digest of an entry, and decrypt it. */
@@ -209,10 +307,12 @@ search_batch(struct bk_sieve_job *job, struct searcher *t)
 	    job->keyring != NULL ? &t->decryptor.batch : &t->batch;
 	const struct bk_batch_entry *e;
 	struct bk_batch_entry opened;
+	enum bk_match match;
 
 	if (bk_batch_open(&t->batch, &t->zstd, job->in.batches) != BK_OK)
 		return (false);
 	t->candidate = NULL;
+	job->may_begin_counts = true;
 	while ((e = bk_batch_next(&t->batch)) != NULL) {
 		if (e->header.entry_id > job->in.last ||
 		    atomic_load_explicit(&job->abandoned, memory_order_relaxed))
@@ -224,13 +324,26 @@ search_batch(struct bk_sieve_job *job, struct searcher *t)
 			if (!open_entry(job, t, &opened))
 				return (false);
 		}
-		if (e->header.entry_id >= job->in.first &&
-		    !add_result(job, e,
-			judge(job->sieve->ops, t, text, e->payload.data,
-			    e->payload.len)))
+		if (e->header.entry_id < job->in.first)
+			continue;
+		match = judge(job->sieve->ops, t, text, e->payload.data,
+		    e->payload.len);
+		if (job->in.total != nullptr && add_to_counts(job, t, e, match))
+			continue;
+		if (!add_result(job, e, match))
 			return (false);
 	}
 	return (true);
+}
+
+static void
+clear_results(struct bk_sieve_job *job)
+{
+	for (size_t i = 0; job->in.total != nullptr && i < job->nresults; i++)
+		if (job->results[i].counts != nullptr)
+			job->sieve->counter.free(job->results[i].counts);
+	job->nresults = job->taken = job->payloads.end = job->counts_bytes = 0;
+	job->is_counting = false;
 }
 
 /* Replace the results with those of the next batches. */
@@ -240,7 +353,7 @@ search(struct bk_sieve_job *job, struct searcher *t)
 	struct bk_bytes *rest = &job->in.batches;
 	struct bk_batch_header h;
 
-	job->nresults = job->taken = job->payloads.end = 0;
+	clear_results(job);
 	/* The thread's previous job may belong to another ledger. */
 	bk_decryptor_fini(&t->decryptor);
 	do {
@@ -251,8 +364,11 @@ search(struct bk_sieve_job *job, struct searcher *t)
 		}
 		rest->data += h.size;
 		rest->len -= h.size;
-	} while (
-	    job->nresults * sizeof(*job->results) + bk_buf_len(&job->payloads) <
+		/* The previous response may supply the first batch too. */
+		if (h.first <= job->in.first || job->in.is_striped)
+			end_counts(job);
+	} while (job->nresults * sizeof(*job->results) +
+		bk_buf_len(&job->payloads) + counts_size(job) / COUNTS_FACTOR <
 	    job->in.result_bytes);
 }
 
@@ -273,6 +389,7 @@ destroy(struct bk_sieve_job *job)
 		bk_keyring_fini(job->keyring);
 	free(job->keyring);
 	free(job->memory);
+	clear_results(job);
 	free(job->results);
 	bk_buf_fini(&job->payloads);
 	free(job);
@@ -346,8 +463,8 @@ bk_sieve_job_is_running(const struct bk_sieve_job *job)
 }
 
 bool
-bk_sieve_job_get(struct bk_sieve_job *job, int64_t entry_id,
-    struct bk_read_entry *e)
+bk_sieve_job_get(struct bk_sieve_job *job, int64_t entry_id, int64_t last,
+    const struct bk_sieve_total *total, struct bk_read_entry *e)
 {
 	const struct result *r;
 
@@ -368,7 +485,10 @@ bk_sieve_job_get(struct bk_sieve_job *job, int64_t entry_id,
 	e->payload.data =
 	    r->len > 0 ? job->payloads.data + r->offset : (const uint8_t *)"";
 	e->payload.len = r->len;
-	return (r->first <= entry_id);
+	if (r->counts == nullptr)
+		return (r->first <= entry_id);
+	return (r->first == entry_id && r->header.entry_id <= last &&
+	    total != nullptr && total->accept(total->arg, r->counts));
 }
 
 void
