@@ -21,7 +21,7 @@ add_small_logs() {
 
 # backup_cost backup|restore: prints the ms, the kB read and the peak MB of the command.
 backup_cost() {
-	"$tools/command_cost" /dev/null 0 "$bin/bk-ledger" "$1" "$dir/backups" | cut -d' ' -f2-
+	"$tools/command_cost" /dev/null 0 "$bin/bk-ledger" "$1" "$dir/backups" | cut -d' ' -f2-4
 }
 
 # Prints the kB that one of the three copies of all logs takes on the bookies' disks.

@@ -1,12 +1,13 @@
 /*
  * command_cost.c - "command_cost OUTPUT SERVERS COMMAND..." runs a command with its standard
- * output in the file OUTPUT. It prints four numbers:
+ * output in the file OUTPUT. It prints five numbers:
  *
  * - the processor time in ms, including that of SERVERS, which is 0 or a list of process
  *   ids separated by spaces
  * - the elapsed time in ms
  * - the kB that the command has read from sockets and files
  * - its peak memory in MB
+ * - the percentage of its own processor time that its first thread has used
  */
 #include <err.h>
 #include <fcntl.h>
@@ -64,11 +65,28 @@ kilobytes_read(void)
 	return (strtod(line + strlen("rchar:"), NULL) / 1e3);
 }
 
+/* Waits until the child has ended. Its first thread's statistics remain until it is reaped. */
+static double
+first_thread_ms(pid_t child)
+{
+	char path[64], line[64];
+	siginfo_t info;
+	FILE *file;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/schedstat", (int)child);
+	if (waitid(P_PID, (id_t)child, &info, WEXITED | WNOWAIT) != 0 ||
+	    (file = fopen(path, "re")) == nullptr ||
+	    fgets(line, sizeof(line), file) == nullptr)
+		err(EX_OSFILE, "%s", path);
+	(void)fclose(file);
+	return (strtod(line, nullptr) / 1e6);
+}
+
 int
 main(int argc, char **argv)
 {
 	posix_spawn_file_actions_t actions;
-	double cpu, elapsed, input;
+	double cpu, elapsed, input, first, own;
 	struct rusage usage;
 	pid_t child;
 	int output, status;
@@ -85,15 +103,17 @@ main(int argc, char **argv)
 	    posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) !=
 		0 ||
 	    posix_spawnp(&child, argv[3], &actions, NULL, argv + 3, environ) !=
-		0 ||
-	    wait4(child, &status, 0, &usage) != child || status != 0)
+		0)
+		errx(EXIT_FAILURE, "cannot start %s", argv[3]);
+	first = first_thread_ms(child);
+	if (wait4(child, &status, 0, &usage) != child || status != 0)
 		errx(EXIT_FAILURE, "%s failed", argv[3]);
 	elapsed += clock_ms(CLOCK_MONOTONIC);
-	cpu +=
-	    server_ms(argv[2]) + to_ms(usage.ru_utime) + to_ms(usage.ru_stime);
+	own = to_ms(usage.ru_utime) + to_ms(usage.ru_stime);
+	cpu += server_ms(argv[2]) + own;
 	input += kilobytes_read();
 	(void)posix_spawn_file_actions_destroy(&actions);
-	(void)printf("%.2f %.2f %.0f %.1f\n", cpu, elapsed, input,
-	    (double)usage.ru_maxrss * 1024 / 1e6);
+	(void)printf("%.2f %.2f %.0f %.1f %.1f\n", cpu, elapsed, input,
+	    (double)usage.ru_maxrss * 1024 / 1e6, 100 * first / own);
 	return (EX_OK);
 }

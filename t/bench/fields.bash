@@ -32,6 +32,19 @@ against_stats() {
 	compare "CPU ms, $1" VictoriaLogs "${cost[ours,cpu]}" "${cost[peer,cpu]}" "$2"
 }
 
+# The percentiles are approximate on both sides, so only the other figures must agree.
+against_quantiles() {
+	search_ours --stats ms -o '%{path}'
+	cost_of peer "$victoria" curl -sf --noproxy '*' "$victoria_url/select/logsql/query" \
+	    --data-urlencode 'query=* | unpack_json fields (ms, path) | stats by (path)
+	    count() n, sum(ms), min(ms) min, avg(ms), max(ms) max,
+	    quantile(0.5, ms), quantile(0.9, ms), quantile(0.99, ms)'
+	jq -r '[.n, (.min, .max | tonumber), .path] | @tsv' "$dir/peer.out" | sort |
+	    cmp - <(cut -f 1,3,8,9 "$dir/ours.out" | sort) >&2 || die "the answers differ: --stats"
+	compare "CPU ms, percentiles by path in JSON" VictoriaLogs \
+	    "${cost[ours,cpu]}" "${cost[peer,cpu]}" "<= 0.5"
+}
+
 # fill_victoria FILE QUERY_STRING: starts an empty server, and stores the file's JSON lines.
 fill_victoria() {
 	rm -rf "${dir:?}/victoria"
@@ -56,6 +69,7 @@ measure_fields() {
 		against_stats "top paths in JSON" "<= 0.5" '* | unpack_json fields (status, path) | filter'
 		against_pipeline "top paths in JSON, with jq" "zstd, jq" "<= 0.1" \
 		    "jq -r 'select(.status >= 500) | .path' | sort | uniq -c"
+		against_quantiles
 	done
 	stop "$victoria"
 	unset 'pids[-1]'

@@ -1,4 +1,4 @@
-# many_ids.bash: searches a log for 1,000 request ids or Cyrillic names at once. Loaded by run.
+# many_ids.bash: searches a log for 1,000 request ids, Cyrillic names or long lines at once. Loaded by run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
 # against_zstd_rg DESCRIPTION TARGET [-i]: searches for the ids, and compares the answers.
@@ -36,5 +36,14 @@ measure_many_ids() {
 	zstd -q -1 --rm "$dir/log" || die "zstd"
 	"$bin/bk-ledger" compact -q || die "bk-ledger compact"
 	while next_round 3; do against_zstd_rg "1,000 Cyrillic names with -i" "<= 1" -i; done
+	reset_servers
+	start_bookie b1
+	bookie=${pids[-1]}
+	"$tools/request_log" json $((search_mb / 10 + 1)) >"$dir/log" || die "request_log"
+	one_copy bk-add app "$dir/log" || die "bk-add"
+	awk 'length > 256 && ++n % 7 == 0 && n <= 7000' "$dir/log" >"$dir/ids"
+	zstd -q -1 --rm "$dir/log" || die "zstd"
+	"$bin/bk-ledger" compact -q || die "bk-ledger compact"
+	while next_round 3; do against_zstd_rg "1,000 lines of over 256 bytes" "<= 0.5"; done
 	reset_servers
 }

@@ -75,6 +75,11 @@ print_method() {
 
 	"fields" counts the paths of the failed requests in the logs of t/bench/request_log.c.
 	VictoriaLogs unpacks the two fields from _msg, or has parsed all fields when storing.
+	In the row for --stats, it computes the same seven figures for each path.
+
+	"tally" counts the 76% of those JSON lines that have a status below 300, on two processors.
+	The share is that of bk-read's main thread in its processor time, which limits what more
+	processors can gain. The other processor times include the bookie.
 
 	"live" appends 200 lines of that log a second to a file that bk-ship -F follows. It counts
 	the bookie's syncs and disk writes, and the loopback traffic with its TCP/IP headers. The

@@ -13,7 +13,8 @@ search_mb=$((${BENCH_LINES:-5000000} < 400000 ? 80 : ${BENCH_LINES:-5000000} / 5
 cost_of() {
 	local figures
 	figures=$("$tools/command_cost" "$dir/$1.out" "${@:2}") || die "${*:3}"
-	read -r "cost[$1,cpu]" "cost[$1,wall]" "cost[$1,kB]" "cost[$1,MB]" <<<"$figures"
+	read -r "cost[$1,cpu]" "cost[$1,wall]" "cost[$1,kB]" "cost[$1,MB]" \
+	    "cost[$1,share]" <<<"$figures"
 }
 
 victoria_get() { curl -sf --noproxy '*' "$victoria_url/$1" "${@:2}"; }
