@@ -177,7 +177,7 @@ def check_fields(logs: list[str], entries: dict[str, Entry]) -> None:
 
 
 def check_tally(options: list[str], selected: dict[str, Entry], warnings: str) -> None:
-    """A tally takes a field from the scan for the conditions, and warns as a search does."""
+    """Check that a tally has the fields and the warnings of the same search."""
     key = KEYS[len(selected) % len(KEYS)]
     rows, own_warnings = run("bk-read", *PLAIN, "--tally", "-J", "-o",
                              f'["%n:%e",%{{{key}}}{{json}}]', *options, end="\n")

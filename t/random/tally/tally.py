@@ -102,7 +102,8 @@ def store(name: str, change: int, is_large: bool) -> list[Record]:
         own.sort(key=lambda r: r.ms + rng.randrange(60_000))
         layout = ["--roll-size", "10k"]
         if is_large:
-            layout = ["--roll-size", rng.choice(["300k", "9M"]), "-W2", f"-E{rng.randint(2, 3)}"]
+            layout = ["--roll-size", rng.choice(["300k", "9M"]),
+                      "-W2", f"-E{rng.randint(2, 3)}"]
         subprocess.run(["bk-add", "-q", "--line-time", *layout, log],
                        input="".join(map(to_line, own)).encode(), check=True)
         if rng.random() < 0.5:
@@ -246,7 +247,8 @@ def check(name: str, zone: ZoneInfo, change: int, records: list[Record]) -> bool
         warned = re.findall(r"skipped (\d+) \w+ whose value is not a (\w+)", done.stderr)
         if done.returncode != 0 or warned != [(str(skipped), kind)] * (skipped > 0):
             sys.exit(f"FAILED: {args}: {skipped} values are not a {kind}: {done.stderr}")
-        if counted and subprocess.check_output(["bk-read", *args[2:4], "--cursor=cursor"]):
+        read_rest = ["bk-read", "--match", f"{name}.*", "--cursor", "cursor"]
+        if counted and subprocess.check_output(read_rest):
             sys.exit(f"FAILED: {args}: the cursor is not at the end")
         return done.stdout.splitlines()
 
