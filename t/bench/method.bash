@@ -81,6 +81,9 @@ print_method() {
 	The share is that of bk-read's main thread in its processor time, which limits what more
 	processors can gain. The other processor times include the bookie.
 
+	"web" requests the first entries and the chart from bk-web, and compares that with the same
+	commands in a shell. It does not include the browser's drawing.
+
 	"live" appends 200 lines of that log a second to a file that bk-ship -F follows. It counts
 	the bookie's syncs and disk writes, and the loopback traffic with its TCP/IP headers. The
 	delay from a line's write until bk-read -F prints it is measured in a separate run.

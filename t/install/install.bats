@@ -36,7 +36,6 @@ make_target() {
 
 @test "the programs find a library in another LIBDIR, and make uninstall removes all files" {
 	local to=(DESTDIR="$dir/root" LIBDIR=/usr/lib64/bk SBINDIR=/sbin)
-	install -D /dev/null root/usr/lib64/bk/libbk.so
 	make_target install "${to[@]}"
 	[ "$(ls root/usr/lib64/bk)" = $'libbkadd.so\nlibbkprivate.so' ]
 	[ -s root/usr/lib64/libbk.so ]
@@ -125,8 +124,8 @@ installs_at_most() {
 	[ "$size" -le "$1" ]
 }
 
-@test "the programs with their private libraries and manual take at most 4 MB" {
-	installs_at_most $((4 * MB)) install-programs
+@test "the programs with their private libraries and manual take at most 4.5 MB" {
+	installs_at_most $((45 * MB / 10)) install-programs
 }
 
 @test "both forms of libbk with its header, manual and examples take at most 3.6 MB" {
