@@ -2,6 +2,7 @@
 #include "bk-add/ship/source/directory.h"
 
 #include "base/array.h"
+#include "base/lower_bound.h"
 #include "base/os/clock.h"
 #include "bk-add/ship/source/names.h"
 #include "env/env.h"
@@ -137,23 +138,17 @@ directory_find(struct directory *d, enum directory_key key, uint64_t value,
     const char *prefix, size_t len, directory_cb *each, void *arg)
 {
 	const struct index_row *rows = get_index(d, key);
-	size_t low = 0, high = d->n;
+	size_t at;
 
 	if (rows == NULL) {
 		for (size_t i = 0; i < d->n; i++)
 			each(arg, d, &d->entries[i]);
 		return;
 	}
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (compare_to(&rows[middle], value, prefix, len) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	while (low < d->n && compare_to(&rows[low], value, prefix, len) == 0)
-		each(arg, d, rows[low++].entry);
+	at = BK_LOWER_BOUND(i, 0, d->n,
+	    compare_to(&rows[i], value, prefix, len) < 0);
+	while (at < d->n && compare_to(&rows[at], value, prefix, len) == 0)
+		each(arg, d, rows[at++].entry);
 }
 
 void

@@ -3,6 +3,7 @@
 #define ADD_SOURCE_IMPL_H
 
 #include "bk-add/ship/source/recognition.h"
+#include "client/hub/hub_table.h"
 
 #include <errno.h>
 #include <sys/param.h>
@@ -39,8 +40,8 @@ struct scan {
 	struct source *s;
 	struct candidate *files, *live;
 	size_t n;
-	/* A hash table of the files by inode. A slot is an index plus 1, or 0. */
-	size_t *slots, nslots;
+	/* The values of this table are indexes of `files`. */
+	struct bk_hub_table by_inode;
 	uint64_t events; /* s->events at the start of the scan. */
 	bool may_retry;  /* True if the result can wait for a later scan. */
 	bool widened;    /* True once scan_add_young() has run. */
