@@ -4,6 +4,9 @@
  * Attachments are allocated in chunks, so they never move and can be identified
  * by a number. Each attachment is in a hash table by topic and subscriber, and
  * in a list for its topic.
+ *
+ * The table chains those numbers. That costs about a third of the memory of
+ * hub_table.h, for the rows "connected" of "make bench".
  */
 #include "hub-relay/delivery/deliver_impl.h"
 

@@ -4,6 +4,10 @@
  * Each producer is on two linked lists: the list of its topic, and a hash
  * bucket that is chosen by topic and producer id. A second, nested table has the
  * unique ids.
+ *
+ * Each topic that gets a message has a producer. Chains of indexes cost less
+ * memory than hub_table.h, for the row "connected" of "make bench" that follows
+ * a message to each topic.
  */
 #include "hub-relay/subscriptions/producers.h"
 
