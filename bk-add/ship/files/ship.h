@@ -7,7 +7,7 @@
  * - fileset.c decides which files to ship, from those that pattern.c finds.
  *   fileset_decide.c accounts for the others. orphans.c handles logs without a file.
  * - shipper.c stores one of these files in its log, through an appender.
- * - resume.c finds the file's stored position in the log.
+ * - resume.c finds the file's stored position in the log; see resume_impl.h.
  * - follow.c reads the lines after that position. It asks source/source.h which
  *   file on disk has them, and realign.c where to continue in an edited file.
  *   realign.c reads the log through stored.h. In an import, the files of

@@ -148,7 +148,7 @@ stored_each_line(const struct stored_log *log, int64_t ledger_id,
 	return (BK_OK);
 }
 
-/* The functions below do the work of the appender and of resume.c. */
+/* The functions below do the work of the appender and of resume.h. */
 
 static struct ledger *
 last_ledger(const struct shipper *sh)

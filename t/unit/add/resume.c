@@ -2,14 +2,15 @@
  * resume.c - tests that bk-ship neither ignores a position that it cannot read, nor
  * continues from one that another shipper has replaced.
  *
- * The test includes the source, because it calls static functions.
+ * The test includes the sources, because it calls static functions.
  */
 #include "bk-add/ship/files/resume.h"
 
 /* The test has no file. */
 #define follow_position(f, p) (*(p) = (struct position){.n = 1})
 
-#include "bk-add/ship/files/resume.c"
+#include "bk-add/ship/files/resume_describe.c"
+#include "bk-add/ship/files/resume_ledgers.c"
 #include "t/lib/tap.h"
 
 #include <err.h>
