@@ -22,58 +22,6 @@
 #define COPY_QUIET BK_SECOND
 #define COPY_TIMEOUT (60 * BK_SECOND)
 
-/* Return whether the files of `s` move to names like its own. Its path is then that of
- * an application, and not one of another file's rotated names. */
-static bool
-has_own_rotation(const struct source *s)
-{
-	GENERATIONS_FOREACH(g, s)
-		if (g->named && !g->live && g->file != NULL &&
-		    source_relation(s, generation_name(g)) >= RELATION_LIKELY)
-			return (true);
-	return (false);
-}
-
-/* Return whether `s` has seen its files move to names like `name`. */
-static bool
-rotates_into(const struct source *s, const char *name)
-{
-	return (s->positioned && !s->single && !s->leaves_path &&
-	    names_is_series(s->horizon.shape) &&
-	    source_relation(s, name) != RELATION_NONE &&
-	    source_shape(s, name) == s->horizon.shape);
-}
-
-/* Return whether `c`, which has the name `name`, is a rotated file of `s` by its name and its
- * past. A file that was written after its last renaming may instead be another program's,
- * unless the rotations of `s` have already passed its number. */
-static bool
-is_rotated_from(const struct source *s, const struct candidate *c,
-    const char *name)
-{
-	bool has_passed = false;
-
-	GENERATIONS_FOREACH(g, s)
-		has_passed |= generation_has_path(g) &&
-		    g->shape == s->horizon.shape &&
-		    strverscmp(generation_name(g), name) > 0;
-	return (rotates_into(s, name) &&
-	    (has_passed || candidate_was_moved_or_compressed(c)));
-}
-
-bool
-claims_is_vacated(const struct source *s, const struct candidate *c)
-{
-	const char *name = candidate_name(c);
-	const struct source *other;
-
-	if (!is_rotated_from(s, c, name) ||
-	    group_reads_elsewhere(s, &c->file->info))
-		return (false);
-	other = s->group->ops->find(s->group->arg, s, name);
-	return (other != NULL && other->positioned && !has_own_rotation(other));
-}
-
 /* Return whether another source may know one of the files. */
 static bool
 may_share_files(const struct scan *scan)
@@ -86,14 +34,14 @@ may_share_files(const struct scan *scan)
 	if (live != NULL && is_unread &&
 	    ((live->file->info.size > 0 &&
 		 candidate_was_moved_or_compressed(live)) ||
-		(!live->taken && !has_own_rotation(s))))
+		(!live->taken && !source_has_own_rotation(s))))
 		return (true);
 	CANDIDATES_FOREACH(c, scan) {
 		bool has_moved_here = c->taken && c->named && !c->live;
 
 		if (has_moved_here ?
 			c->has_log || c->relation == RELATION_NONE :
-			c->has_log && rotates_into(s, candidate_name(c)))
+			c->has_log && source_rotates_into(s, candidate_name(c)))
 			return (true);
 	}
 	return (s->only_finishes || s->leaves_path ||
@@ -267,20 +215,20 @@ judge_path(const struct scan *scan)
 	const struct source_group *group = s->group;
 	const struct candidate *c = scan->live;
 	struct source *original = group->ops->find_original(group->arg, s);
-	bool is_rotated_name =
-	    original != NULL && rotates_into(original, path_name(s->path));
+	bool is_rotated_name = original != NULL &&
+	    source_rotates_into(original, path_name(s->path));
 	enum readiness relatives;
 
 	if (c != NULL && (s->only_finishes || is_claimed(s, &c->file->info)))
 		return (VERDICT_CEDED);
-	if (has_own_rotation(s))
+	if (source_has_own_rotation(s))
 		return (VERDICT_OWN);
 	if (c == NULL)
 		return (is_rotated_name ? VERDICT_CEDED : VERDICT_OWN);
 	if (original != NULL)
 		source_request_scan(original);
 	if (is_rotated_name &&
-	    is_rotated_from(original, c, path_name(s->path))) {
+	    candidate_is_rotated_from(original, c, path_name(s->path))) {
 		bool has_owner = is_left_to(original, c) ||
 		    (candidate_seems_compressed(c) &&
 			group_knows_copy(s, c->file));

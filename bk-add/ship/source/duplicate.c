@@ -11,13 +11,6 @@
 /* A rotator that has not touched its copy for this long has finished its work. */
 #define COPY_PAUSE BK_SECOND
 
-bool
-candidate_is_copy_of_live(const struct scan *scan, const struct candidate *c)
-{
-	return (scan->live != NULL &&
-	    mark_is_prefix(c->file, content_size(c->file), scan->live->file));
-}
-
 static bool
 differs_at_start(const struct candidate *c, const struct candidate *original)
 {

@@ -2,14 +2,6 @@
 #include "bk-add/ship/source/source_impl.h"
 
 const char *
-path_name(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return (slash != NULL ? slash + 1 : path);
-}
-
-const char *
 source_target_name(const struct source *s)
 {
 	return (path_name(s->target != NULL ? s->target : s->path));

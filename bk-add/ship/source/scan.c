@@ -221,17 +221,6 @@ log_scan(const struct scan *scan)
 		    s->settled ? "" : "; the scan is incomplete");
 }
 
-bool
-source_awaits_log(const struct source *s)
-{
-	if (s->settled)
-		return (false);
-	GENERATIONS_FOREACH(g, s)
-		if (g->busy && g->lost)
-			return (true);
-	return (false);
-}
-
 /* Update s->waited. Leave out the time in which this process was suspended or waited for
  * the log, because that does not show that a directory keeps changing. */
 static void

@@ -353,3 +353,10 @@ scan_has_better_claim(const struct scan *scan, const struct generation *g,
 	}
 	return (false);
 }
+
+bool
+candidate_is_copy_of_live(const struct scan *scan, const struct candidate *c)
+{
+	return (scan->live != NULL &&
+	    mark_is_prefix(c->file, content_size(c->file), scan->live->file));
+}

@@ -1,9 +1,7 @@
 /* source.c - decides when to scan for rotations, and which files stay open in between. */
 #include "bk-add/ship/source/source_impl.h"
 
-#include "base/log/log.h"
 #include "base/os/clock.h"
-#include "bk-add/writer/loss/loss.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -18,49 +16,6 @@
 #define KEEP_OPEN (60 * BK_SECOND)
 /* How long an unread file stays open while another process may be storing it. */
 #define KEEP_OPEN_WAITING (3600 * BK_SECOND)
-
-void
-source_cannot_read(struct source *s, const char *path)
-{
-	if (errno == ESTALE || !s->positioned)
-		return;
-	s->incomplete = true;
-	if (errno == s->warned)
-		return;
-	s->warned = errno;
-	bk_log(BK_LOG_WARNING, "%s: cannot read: %s; trying again later", path,
-	    content_error(path, errno));
-}
-
-bool
-source_note_loss(struct source *s)
-{
-	s->reported = true;
-	s->early_losses += !s->positioned;
-	s->incomplete |= s->positioned;
-	s->modified |= s->positioned;
-	return (s->positioned);
-}
-
-void
-source_report_early_losses(struct source *s)
-{
-	for (; s->early_losses > 0; s->early_losses--) {
-		s->incomplete = true;
-		loss_warn("%s: lines may be missing from the log: the file was "
-			  "truncated or deleted while the log was unavailable",
-		    s->path);
-	}
-}
-
-struct generation *
-source_live_generation(const struct source *s)
-{
-	for (size_t i = s->n; i-- > 0;)
-		if (s->generations[i]->live)
-			return (s->generations[i]);
-	return (NULL);
-}
 
 /* Return whether a directory may have changed in a way that needs a scan, without an event. */
 static bool
@@ -209,13 +164,6 @@ source_refresh(struct source *s, bool notified)
 			s->settled = false;
 	}
 	manage_descriptors(s);
-}
-
-void
-source_request_scan(struct source *s)
-{
-	s->rescan = true;
-	watch_schedule(s->watch, &s->watcher, 0);
 }
 
 bool

@@ -6,6 +6,7 @@
 #include "client/hub/hub_table.h"
 
 #include <errno.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* A copy may seem older than its original by this much, because some programs
@@ -61,9 +62,15 @@ struct scan {
 	     g##_at < (s)->generations + (s)->n && ((g) = *g##_at, true); \
 	     g##_at++)
 
+/* state.c */
+
+/* Note that lines may be lost. Return whether the caller must warn about it. */
+bool source_note_loss(struct source *s);
+/* Warn about the losses that were noticed before the position was known. */
+void source_report_early_losses(struct source *s);
+
 /* evidence.c */
 
-const char *path_name(const char *path);
 /* Return the name of the file to which the source's path leads. */
 const char *source_target_name(const struct source *s);
 uint64_t source_shape(const struct source *s, const char *name);
@@ -130,12 +137,12 @@ bool scan_has_better_claim(const struct scan *scan, const struct generation *g,
     const struct candidate *c);
 bool candidate_has_seen_bytes(const struct source *s,
     const struct generation *g, const struct candidate *c);
-
-/* duplicate.c */
-
 /* Return whether `c` is a copy of the live file, which was not truncated. */
 bool candidate_is_copy_of_live(const struct scan *scan,
     const struct candidate *c);
+
+/* duplicate.c */
+
 /* Return whether `c` is being made by compressing a file that still exists. */
 bool scan_has_original(const struct scan *scan, const struct candidate *c);
 /* Return whether `c` holds a known generation, or the scan has failed to decide that. If `c`
@@ -203,13 +210,26 @@ bool scan_may_be_shifting(const struct scan *scan);
  * complete scan. `skipped` is the result of scan_discover_rotated(). */
 void scan_check_continuity(struct scan *scan, bool skipped);
 
+/* vacancy.c */
+
+/* Return whether `c` is at the path of another source, which leaves it to `s`. */
+bool claims_is_vacated(const struct source *s, const struct candidate *c);
+/* Return whether the files of `s` move to names like its own. Its path is then that of
+ * an application, and not one of another file's rotated names. */
+bool source_has_own_rotation(const struct source *s);
+/* Return whether `c`, which has the name `name`, is a rotated file of `s` by its name and its
+ * past. A file that was written after its last renaming may instead be another program's,
+ * unless the rotations of `s` have already passed its number. */
+bool candidate_is_rotated_from(const struct source *s,
+    const struct candidate *c, const char *name);
+/* Return whether `s` has seen its files move to names like `name`. */
+bool source_rotates_into(const struct source *s, const char *name);
+
 /* claims.c */
 
 /* Give up the files that other sources continue. Call this once the generations are
  * located. Return false if the scan must be repeated later. */
 bool scan_settle_claims(struct scan *scan);
-/* Return whether `c` is at the path of another source, which leaves it to `s`. */
-bool claims_is_vacated(const struct source *s, const struct candidate *c);
 
 /* dormancy.c */
 
@@ -235,16 +255,20 @@ const struct source *group_next_claimant(const struct source *s,
  * compressor has deleted the original. */
 bool group_knows_copy(const struct source *s, struct content *copy);
 
-/* scan.c and source.c */
+/* scan.c */
 
 /* Bring the list of generations up to date, and set s->settled if that is complete. */
 void source_scan(struct source *s);
-/* Note that lines may be lost. Return whether the caller must warn about it. */
-bool source_note_loss(struct source *s);
-/* Warn about the losses that were noticed before the position was known. */
-void source_report_early_losses(struct source *s);
 
 /* The functions below name simple facts, in the terms of recognition.h. */
+
+static inline const char *
+path_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (slash != NULL ? slash + 1 : path);
+}
 
 static inline bool
 file_is_live(const struct source *s, const struct file_info *info)
