@@ -25,3 +25,11 @@ last_value() {
 	resume -- -t test
 	says 'token=* later'
 }
+
+@test "an empty ledger records the bytes that were omitted before its position" {
+	journal_say kept noise
+	resume --omit ^noise -- -t test
+	journal_say noise
+	resume --omit ^noise -- -t test
+	[[ $(last_value bk.journal.omitted) =~ ^\"?[1-9][0-9]+\"?$ ]] || fail "$(bk-ledger show log)"
+}
