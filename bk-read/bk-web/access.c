@@ -157,15 +157,16 @@ access_close(struct access *a)
 }
 
 /* With DNS rebinding, another site's page sends that site's name. The check also protects a
- * Unix socket that ssh forwards to a port. Any port passes, for the same reason. */
+ * Unix socket that ssh forwards to a port. Any port passes, because ssh may use another one. */
 bool
 access_allows_host(const char *host)
 {
 	char name[BK_HOST_SIZE];
-	bool is_bracketed = host != nullptr && *host == '[';
+	bool is_bracketed;
 
 	if (host == nullptr)
 		return (false);
+	is_bracketed = *host == '[';
 	host += is_bracketed;
 	(void)snprintf(name, sizeof(name), "%.*s",
 	    (int)strcspn(host, is_bracketed ? "]" : ":"), host);

@@ -10,8 +10,8 @@
 /* A position of --before. select/before.c sets the members after the first. */
 struct log_end {
 	struct bk_entry_position at;
-	int64_t
-	    chain_id; /* The log to which the ledger's metadata assigns it, or -1. */
+	/* The log to which the ledger's metadata assigns it, or -1. */
+	int64_t chain_id;
 	bool is_deleted; /* The ledger does not exist. */
 	bool is_used;    /* A source has had the ledger, or may have had it. */
 };

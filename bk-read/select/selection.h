@@ -19,9 +19,10 @@ struct selection {
 	bool deleted;          /* The matched log was deleted. */
 	/* The position of --from or --before that is not in the log, or NULL. */
 	const struct bk_entry_position *bad_position;
-	const struct log_end
-	    *end;              /* The log's position of --before, or NULL. */
-	bool end_is_truncated; /* See before_cut_list(). */
+	/* The log's position of --before, or NULL. */
+	const struct log_end *end;
+	/* Truncation may have deleted that position, so no entry is read. */
+	bool end_is_truncated;
 	/* Whether the last ledger has unconfirmed entries, and whether its writer is dead. */
 	enum bk_ledger_end last_end;
 	/* True if reading was stopped before this log or ledger had a position

@@ -144,6 +144,7 @@ start_at_position(struct selection *s, const struct bk_log_ranges *p,
 	b->at.entry = s->o->position.entry_id;
 	if (b->at.ledger < p->n)
 		return (BK_OK);
+	/* --from lies beyond --before, so start at the end. */
 	if (s->end != NULL) {
 		b->at = p->n > 0 ?
 		    (struct bk_range_start){p->n - 1, p->last_size} :
