@@ -11,8 +11,8 @@ struct printer {
 	/* Updates the cursor file; NULL if none is being updated. */
 	struct checkpoint *checkpoint;
 	struct tally *tally; /* Counts the entries instead, unless NULL. */
-	struct subtotals
-	    *counter; /* The state of a sieve that counts, or NULL. */
+	/* The state of a sieve that counts, or NULL. */
+	struct subtotals *counter;
 	/* Fires when a log has used up its turn; see print_next_round(). */
 	struct bk_timer *round;
 	/* Entries and the progress line appear together. */
