@@ -12,12 +12,13 @@ import { counted, number } from "./text.js";
  */
 
 const MAX_INTERVALS = 120;
+const DAY = 86_400_000;
 const UNITS = /** @type {const} */ ([
   ["ms", 1, [1, 10, 50, 100, 500]],
   ["s", 1000, [1, 2, 5, 10, 15, 30]],
   ["m", 60_000, [1, 2, 5, 10, 15, 30]],
   ["h", 3_600_000, [1, 2, 3, 6, 12]],
-  ["d", 86_400_000, [1, 2, 7, 28, 91, 364]],
+  ["d", DAY, [1, 2, 7, 28, 91, 364]],
 ]);
 const PERCENTILES = ["p99", "p90", "p50"];
 
@@ -39,12 +40,12 @@ async function chooseInterval(card, { search, period }) {
     }, { command: "logs" });
   }
   // If the extent is unknown, a short interval could make millions of rows.
-  if (!(last >= first)) return "1d";
+  if (!(last >= first)) return { every: "1d", length: DAY };
   for (const [unit, ms, multiples] of UNITS) {
     const multiple = multiples.find((n) => n * ms * MAX_INTERVALS >= last - first);
-    if (multiple) return `${multiple}${unit}`;
+    if (multiple) return { every: `${multiple}${unit}`, length: multiple * ms };
   }
-  return "3640d";
+  return { every: "3640d", length: 3640 * DAY };
 }
 
 /**
@@ -53,13 +54,13 @@ async function chooseInterval(card, { search, period }) {
  * @param {import("./server.js").Option} summary
  */
 async function readIntervals(card, view, summary) {
-  const every = await chooseInterval(card, view);
+  const { every, length } = await chooseInterval(card, view);
   const query = matches(view, summary, ["every", every]);
   /** @type {Row[]} */
   const rows = [];
   card.showCommand(query);
   await card.run(query, (row) => rows.push(row));
-  return { every, rows, starts: rows.map((row) => row.ts), total: sum(rows) };
+  return { every, length, rows, starts: rows.map((row) => row.ts), total: sum(rows) };
 }
 
 /** @param {Row[]} rows */
@@ -67,7 +68,7 @@ const sum = (rows) => rows.reduce((total, row) => total + row.count, 0);
 
 /** @param {View} view */
 export async function showChart(view) {
-  const { every, rows, starts, total } = await readIntervals(chartCard, view, ["tally"]);
+  const { every, length, rows, starts, total } = await readIntervals(chartCard, view, ["tally"]);
   if (total === 0) {
     // The list explains an empty result, and the card's messages remain.
     chartCard.root.hidden = true;
@@ -82,12 +83,12 @@ export async function showChart(view) {
   const wholeSeconds = (/** @type {number} */ ms) => Math.floor(ms / 1000) * 1000;
   const when = since === null ? "" : `${clock.span(until === null ? wholeSeconds(since) : since, until ?? wholeSeconds(now))} · `;
   chartCard.heading.textContent = counted(total, "match", "matches");
-  chartCard.show(`${when}${every} per bar`, drawPlot({ starts, low: 0, high, paths: { bars: bars.join("") }, describe }, view));
+  chartCard.show(`${when}${every} per bar`, drawPlot({ starts, length, low: 0, high, paths: { bars: bars.join("") }, describe }, view));
 }
 
 /** @param {View} view */
 export async function showPercentiles(view) {
-  const { every, rows, starts, total } = await readIntervals(statsCard, view, ["stats", view.search.stats]);
+  const { every, length, rows, starts, total } = await readIntervals(statsCard, view, ["stats", view.search.stats]);
   if (total === 0) return statsCard.showNothing("No values", "No match has a number or a duration in this field.");
   const low = rows.reduce((least, row) => Math.min(least, row.p50 ?? 0), 0);
   const high = rows.reduce((most, row) => Math.max(most, row.p99 ?? 0), 0) || (low < 0 ? 0 : 1);
@@ -102,6 +103,6 @@ export async function showPercentiles(view) {
     return [...PERCENTILES.map((key) => `${key} ${number(rows[first][key] ?? 0)}`), values].join(" · ");
   };
   const paths = Object.fromEntries(PERCENTILES.map((key) => [key, line(key)]));
-  statsCard.show(`${counted(total, "value")} · ${every} per point · durations in seconds`, drawPlot({ starts, low, high, paths, describe }, view));
+  statsCard.show(`${counted(total, "value")} · ${every} per point · durations in seconds`, drawPlot({ starts, length, low, high, paths, describe }, view));
   statsCard.caption.append(...PERCENTILES.map((key) => element("span", { class: `legend ${key}` }, key)));
 }

@@ -2,6 +2,7 @@
 
 /** The first millisecond of the year 10000, less a day. */
 const LATEST = 253402214400000;
+const HOUR = 3_600_000;
 
 /** @param {number} minutes */
 function spellOffset(minutes) {
@@ -31,6 +32,17 @@ export class Clock {
     if (!this.#rules) return this.#fixedOffset;
     const [, sign, hours = 0, minutes = 0] = /GMT([+-])(\d+):(\d+)/.exec(this.#rules.format(ms)) ?? [];
     return (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes));
+  }
+
+  /**
+   * Returns a time by which an interval of --every has ended. It is longer if the clocks go back.
+   * @param {number} start
+   * @param {number} length
+   */
+  intervalEnd(start, length) {
+    const end = start + length;
+    if (!this.#rules) return length > HOUR ? end + HOUR : end;
+    return end + Math.max(0, this.#offsetMinutes(start) - this.#offsetMinutes(end)) * 60_000;
   }
 
   /**

@@ -75,7 +75,7 @@ async function showDetails(panel, entry, view, signal) {
   }
 
   // The named groups of the expressions are fields too.
-  const groups = [...flag("ignore-case", search.ignoreCase), ...repeated("grep", search.grep)];
+  const groups = [...flag("ignore-case", search.ignoreCase && search.grep.length > 0), ...repeated("grep", search.grep)];
   const [row] = await read(["from", entry.position], ["count", "1"], ["fields"], ...groups);
   loading.remove();
   // If retention has deleted the entry, bk-read reports that and prints a later one.

@@ -64,7 +64,8 @@ export function fieldTable({ fields = {}, fields_b64: encoded = {}, fields_omitt
 /** @param {import("./queries.js").View} view */
 export async function showTopValues(view) {
   const key = view.search.top;
-  const query = matches(view, ["tally"], ["format", `%{${key}}`]);
+  // A tally drops a final newline, which must not be the value's own.
+  const query = matches(view, ["tally"], ["format", `%{${key}}\\n`]);
   /** @type {{count: number, value: string, value_b64?: string}[]} */
   const rows = [];
   let total = 0;

@@ -17,6 +17,8 @@ const LIVE_ROWS = 200;
 const LIVE_REDRAW_MS = 250;
 
 export const listCard = new Card("list");
+/** The latest time of the entries that the search has listed. */
+export let latestListed = -Infinity;
 
 /** @param {View} view */
 export function showList(view) {
@@ -28,6 +30,7 @@ export function showList(view) {
     ["number", `${PAGE_SIZE}`],
   );
   listCard.showCommand(query);
+  latestListed = -Infinity;
   return search.live ? follow(view, query) : browse(view);
 }
 
@@ -65,6 +68,7 @@ async function browse(view) {
   function append(entries) {
     const rows = entries.map((entry) => entryRow(entry, view, listCard.signal));
     list.append(...rows);
+    latestListed = Math.max(latestListed, ...entries.map(({ ts }) => ts ?? -Infinity));
     const count = counted(list.childElementCount, "entry", "entries");
     listCard.caption.textContent = `${count}, newest first · ${view.clock.name}`;
     if (!pager.hasMore) foot.replaceChildren(listCard.hasFailed ? "Older matches may be missing." : "There are no older matches.");

@@ -6,7 +6,7 @@ import { Clock } from "./clock.js";
 import { copy, required } from "./dom.js";
 import { showTopValues, topCard } from "./fields.js";
 import { showPeriod, showSearch } from "./form.js";
-import { listCard, showList } from "./list.js";
+import { latestListed, listCard, showList } from "./list.js";
 import { fixedPeriod, periodQuery } from "./queries.js";
 import { ignoreAbort } from "./server.js";
 
@@ -87,9 +87,19 @@ watchAddress((isRefresh) => {
   }
 });
 
+/**
+ * Ends a period such as "the last hour" after the listed entries, so that later ones cannot displace them.
+ * @param {View} view
+ */
+function linkedPeriod(view) {
+  const { since, until, now } = view.period;
+  if (since === null || until !== null || since >= now) return fixedPeriod(view);
+  return fixedPeriod({ ...view, period: { ...view.period, until: Math.max(now, latestListed + 1) } });
+}
+
 const link = required("#link", HTMLElement);
 link.addEventListener("click", () => {
   const search = currentSearch();
-  copy(link, addressOf(shown && !search.live ? { ...search, ...fixedPeriod(shown) } : search));
+  copy(link, addressOf(shown && !search.live ? { ...search, ...linkedPeriod(shown) } : search));
 });
 required("#skip", HTMLElement).addEventListener("click", () => listCard.heading.focus());

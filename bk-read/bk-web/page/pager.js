@@ -13,7 +13,7 @@ import { markPattern, payloadOf } from "./text.js";
  * @property {string} log
  * @property {string} position LEDGER:ENTRY
  * @property {number | undefined} ts
- * @property {string} preview the start of the first line
+ * @property {string} preview the start of the first line that is not blank
  * @property {boolean} hasMore whether the preview omits any text
  *
  * @typedef {{queue: Entry[], oldest: string, isExhausted: boolean}} Log
@@ -33,7 +33,8 @@ const TEMPORARY_FAILURES = [null, 69, 75];
  * @returns {Entry}
  */
 export function toEntry(row, onlyLog, marks = null) {
-  const text = payloadOf(row);
+  const whole = payloadOf(row);
+  const text = whole.slice(whole.lastIndexOf("\n", whole.length - whole.trimStart().length) + 1);
   const [start] = text.slice(0, PREVIEW_LENGTH).split(/\r?\n|\r$/, 1);
   const firstMark = marks ? text.search(marks) : -1;
   const excerpt = firstMark < start.length ? "" : ` … ${text.slice(firstMark, firstMark + PREVIEW_LENGTH / 4).split(/\r?\n/, 1)}`;
@@ -42,7 +43,7 @@ export function toEntry(row, onlyLog, marks = null) {
     position: `${row.ledger}:${row.entry}`,
     ts: row.ts,
     // A slice would keep the whole text alive.
-    preview: text.length > 10 * PREVIEW_LENGTH ? structuredClone(start + excerpt) : start + excerpt,
+    preview: whole.length > 10 * PREVIEW_LENGTH ? structuredClone(start + excerpt) : start + excerpt,
     hasMore: text.trimEnd().length > start.length,
   };
 }

@@ -1,13 +1,13 @@
 // plot.js - draws intervals on a time axis, and narrows the period to those that are picked.
 import { navigate } from "./address.js";
 import { element } from "./dom.js";
-import { fixedPeriod } from "./queries.js";
 import { compact } from "./text.js";
 
 /**
  * @import {View} from "./queries.js"
  * @typedef {object} Plot
  * @property {number[]} starts the start of each interval, as bk-read printed it
+ * @property {number} length the usual length of an interval
  * @property {number} low the value at the bottom
  * @property {number} high the value at the top
  * @property {Record<string, string>} paths by class; an interval is 1 wide, and the plot 1 high
@@ -45,7 +45,7 @@ function timeAxis(starts, { clock }) {
  * @param {Plot} plot
  * @param {View} view
  */
-export function drawPlot({ starts, low, high, paths, describe }, view) {
+export function drawPlot({ starts, length, low, high, paths, describe }, view) {
   const { clock, period } = view;
   const count = starts.length;
   const band = element("div", { class: "band", hidden: "" });
@@ -66,6 +66,9 @@ export function drawPlot({ starts, low, high, paths, describe }, view) {
   const picked = () => [Math.min(anchor, cursor), Math.max(anchor, cursor)];
   // The first and last intervals may extend beyond the period.
   const startOf = (/** @type {number} */ i) => Math.max(starts[i], period.since ?? -Infinity);
+  // A chart of all time stops at the last match. Only a chart that reaches the present has an open end.
+  const lastEnd = clock.intervalEnd(starts[count - 1], length);
+  const endOf = (/** @type {number} */ i) => starts[i + 1] ?? period.until ?? (lastEnd <= period.now ? lastEnd : null);
 
   /**
    * @param {number} index
@@ -75,7 +78,7 @@ export function drawPlot({ starts, low, high, paths, describe }, view) {
     cursor = Math.max(0, Math.min(count - 1, index));
     if (!extend) anchor = cursor;
     const [first, last] = picked();
-    const end = starts[last + 1] ?? period.until;
+    const end = endOf(last);
     const when = end === null ? `Since ${clock.brief(startOf(first))}` : clock.span(startOf(first), end);
     band.hidden = false;
     band.style.left = `${(100 * first) / count}%`;
@@ -94,8 +97,8 @@ export function drawPlot({ starts, low, high, paths, describe }, view) {
 
   function narrow() {
     const [first, last] = picked();
-    const until = last + 1 < count ? clock.exact(starts[last + 1]) : fixedPeriod(view).until;
-    navigate({ since: clock.exact(startOf(first)), until, live: false });
+    const end = endOf(last);
+    navigate({ since: clock.exact(startOf(first)), until: end === null ? "" : clock.exact(end), live: false });
   }
 
   /** @param {PointerEvent} event */

@@ -47,6 +47,21 @@ browse() {
 }
 
 # bats test_tags=extra
+@test "a drag to the last bar ends the period there, unless that bar is the present" {
+	browse lastBar
+}
+
+# bats test_tags=extra
+@test "a link to the last hour shows the same entries after more have arrived" {
+	browse laterLink
+}
+
+# bats test_tags=extra
+@test "a top value keeps its final newline, and a preview skips blank lines" {
+	browse newlines
+}
+
+# bats test_tags=extra
 @test "the page explains empty, refused and incomplete results" {
 	browse failures
 }

@@ -115,6 +115,7 @@ async function keyboard() {
   await user.tabTo("summary.line");
   await user.press("ArrowDown", "Enter");
   await user.sees(".whole mark", ["pay", "upstream timeout"]);
+  assert.equal(await user.text(".opened .notice"), "");
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
   await user.tabTo('[aria-label="Select request=f58"]');
   await user.press("Enter");
@@ -240,6 +241,53 @@ async function repeatedHour() {
   assert.match(await user.repeat("#list"), /^\S+ winter\n$/);
 }
 
+/** The last bar of all time lies in the past, and its day has 25 hours. */
+async function lastBar() {
+  add("app", ["2025-08-01T12:00:00Z first", "2025-10-26T22:30:00Z last"], "--line-time");
+  const user = await arrive("since=");
+  await user.sees("#chart .caption", "1d per bar");
+  await user.drag(0.995, 0.999);
+  await user.sees("#chart h2", "1 match");
+  assert.equal(await user.text("#period b"), "2025-10-26 00:00 – 2025-10-27 00:00");
+
+  add("app", ["present"]);
+  await user.page.goto(`${address}&since=1h`);
+  await user.sees("#chart .caption", /30s per bar/);
+  await user.drag(0.5, 0.999);
+  await user.sees("#period b", /^Since /);
+}
+
+async function laterLink() {
+  add("app", ["before the search"]);
+  const user = await arrive();
+  await user.sees("summary .text", ["before the search"]);
+  // This entry arrives after the period is resolved, but before the list is read.
+  await user.page.route("**/read", async (route) => {
+    const response = await route.fetch();
+    add("app", ["during the search"]);
+    await route.fulfill({ response });
+  }, { times: 1 });
+  await user.click("Search");
+  const listed = ["during the search", "before the search"];
+  await user.sees("summary .text", listed);
+  add("app", ["after the search"]);
+  await user.click("Copy link");
+  await user.sees("#link", "Copied");
+  const tab = await user.newTab(await user.clipboard());
+  await tab.sees("#list .caption", /newest first/);
+  assert.deepEqual(await tab.entries(), listed);
+}
+
+async function newlines() {
+  add("app", ['{"msg":"failed"}', '{"msg":"failed\\n"}', '{"msg":"failed\\n"}', "\r\n \n  Failed in main\n\tat A.b(A.java:1)"]);
+  const user = await arrive("top=msg");
+  await user.sees("#list .caption", /^4 entries/);
+  assert.equal((await user.entries())[0], "  Failed in mainmore");
+  await user.sees("#top .caption", "3 values");
+  await user.page.locator("#top").getByRole("button", { name: "Select" }).first().click();
+  await user.sees("#chart h2", "2 matches");
+}
+
 /** manual.bats runs this case, with the manual's configuration of nginx. */
 async function behindProxy() {
   const user = await User.arrive(browser, address, { ignoreHTTPSErrors: true, httpCredentials: { username: "ann", password: "secret" } });
@@ -350,7 +398,7 @@ async function load() {
 }
 
 try {
-  await { incident, keyboard, hostileText, paging, repeatedHour, behindProxy, failures, load }[name]();
+  await { incident, keyboard, hostileText, paging, repeatedHour, lastBar, laterLink, newlines, behindProxy, failures, load }[name]();
 } finally {
   await browser.close();
   assert.deepEqual(User.faults, []);
