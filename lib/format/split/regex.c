@@ -195,9 +195,10 @@ bk_regex_required_byte(const struct bk_regex *r, const char *pattern)
 	(void)pcre2_pattern_info(r->code, PCRE2_INFO_LASTCODETYPE, &type);
 	(void)pcre2_pattern_info(r->code, PCRE2_INFO_LASTCODEUNIT, &byte);
 	(void)pcre2_pattern_info(r->code, PCRE2_INFO_ALLOPTIONS, &options);
-	/* PCRE2 does not say whether an option such as (?i) applies to the byte. */
-	may_ignore_case =
-	    (options & PCRE2_CASELESS) != 0 || strstr(pattern, "(?") != nullptr;
+	/* PCRE2 does not say whether it ignores the case of the byte. It may do so after an
+	 * option such as (?i), and for a class such as [Nn], which it compiles to one letter. */
+	may_ignore_case = (options & PCRE2_CASELESS) != 0 ||
+	    strstr(pattern, "(?") != nullptr || strchr(pattern, '[') != nullptr;
 	if (type != 1 || byte >= 0x80 ||
 	    (may_ignore_case && isalpha((int)byte)))
 		return (-1);

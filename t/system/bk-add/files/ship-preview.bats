@@ -50,6 +50,11 @@ previews() {
 	previews 'PING\nKEY\nab\nok\n' '***\n**\nok\n' --omit '(?i)ping' --mask '(?i:key)' --mask 'abc?|xyz'
 }
 
+@test "a class of one letter's two cases matches both" {
+	previews 'pin=1\nPIN=2\nok\nOK\nx\n' 'pin=*\nPIN=*\nx\n' \
+	    --mask '[Pp][Ii][Nn]\W\K\d+' --omit '[oO][kK]'
+}
+
 @test "each of a container's lines is judged by its own decoded text" {
 	local a='{"log":"2026-01-01 10:00:00 ' z='\\n","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
 	previews "${a}ok$z${a}\\\\u0070ing$z${a}token\\\\u003da$z${a}ok$z${a}ping$z${a}token=b$z" \
