@@ -75,12 +75,15 @@ static bool
 parse_docker(struct bk_bytes line, struct fields *f,
     struct bk_container_line *e)
 {
-	const uint8_t *end = line.data + line.len;
+	/* Two braces, two commas, and a key, a colon and a value for each of three members. */
+	constexpr size_t usual_tokens = 13;
 	struct bk_bytes key = {0}, string;
+	size_t ntokens = 0;
 	int depth = 0;
 	uint8_t c;
 
 	while ((c = bk_json_token(&line, &string)) != 0) {
+		ntokens++;
 		depth += (c == '{') - (c == '}');
 		if (c == ',' && depth == 1)
 			key.data = NULL;
@@ -101,7 +104,7 @@ parse_docker(struct bk_bytes line, struct fields *f,
 	e->is_escaped = true;
 	e->is_partial = final_newline(e->text) == 0;
 	e->text.len -= final_newline(e->text);
-	e->tail_len = (uint32_t)(end - (e->text.data + e->text.len));
+	e->has_extras = ntokens != usual_tokens || line.len > 0;
 	return (true);
 }
 

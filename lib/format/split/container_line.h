@@ -13,10 +13,11 @@ struct bk_container_line {
 	struct bk_bytes
 	    text; /* What the container wrote, without the newline. */
 	int64_t ms;
-	uint32_t tail_len; /* The bytes of the line that follow the text. */
 	uint8_t stream;
 	bool is_partial; /* The text continues in the stream's next line. */
 	bool is_escaped; /* The text needs bk_json_unescape(). */
+	/* The line has more than the text, the stream and the time, such as attributes. */
+	bool has_extras;
 };
 
 /* Parse a line of CRI or of Docker's json-file. For any other line, `text` is the whole line

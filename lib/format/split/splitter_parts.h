@@ -10,7 +10,7 @@
 void bk_splitter_await_parts(struct bk_splitter *c);
 /* After that call, return the decoded text of the latest entry `cut`, which saves parsing it
  * again. The data is NULL unless the entry is a single short envelope with a whole line and no
- * attributes. */
+ * extras. */
 struct bk_bytes bk_splitter_text(const struct bk_splitter *c,
     const struct bk_split_entry *cut);
 

@@ -346,13 +346,9 @@ keep_text(struct bk_splitter *c, struct bk_bytes line,
 	struct bk_kept_text *k = &c->kept[number % 2];
 	bool is_whole =
 	    e->stream != 0 && !e->is_partial && line.len < BK_DOCKER_TEXT_MAX;
-	/* Attributes begin with a brace, as does a second envelope after a lost newline. */
-	bool has_more_text = e->tail_len > 0 &&
-	    memchr(line.data + line.len - e->tail_len, '{', e->tail_len) !=
-		nullptr;
 
 	k->number = k->text.end = 0;
-	if (is_whole && !has_more_text &&
+	if (is_whole && !e->has_extras &&
 	    bk_buf_put(&k->text, e->text.data, e->text.len) == 0)
 		k->number = number;
 }

@@ -73,6 +73,16 @@ previews() {
 	previews "${start}ab$end" "$start**$end" --container --mask "$token"
 }
 
+@test "an envelope's other strings are masked, and so is the text that follows it" {
+	local own='"log":"a\\n","stream":"stdout","time":"2026-01-01T10:00:00Z"' line
+	for line in "{$own,"'"url":"?token=@"}' '{"url":"?token\\u003d@",'"$own}" \
+	    "{$own,"'"pod":{"time":["b","token=@"]}}' "{$own} token=@" "{$own} {token=@ }"; do
+		previews "${line/@/xy}\n" "${line/@/**}\n" --container --mask "$token"
+	done
+	previews "{$own,"'"url" : "stdout 2026"}\n' "{$own,"'"url" : "****** ****"}\n' --container \
+	    --mask 'stdout|2026|url'
+}
+
 @test "the parts of a container's line are one line, and its envelopes stay valid" {
 	local out='2026-01-01T10:00:00Z stdout' err='2026-01-01T10:00:00Z stderr'
 	local end='","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
