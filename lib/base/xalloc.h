@@ -45,6 +45,9 @@ xreallocarray(void *p, size_t n, size_t size)
 	return (xnonnull(reallocarray(p, n > 0 ? n : 1, size > 0 ? size : 1)));
 }
 
+/* This takes effect if uthash.h is included later. */
+#define uthash_fatal(message) bk_out_of_memory()
+
 #define xrealloc(p, size) xreallocarray(p, 1, size)
 #define xmalloc(size) xnonnull(malloc(size))
 #define xcalloc(n, size) xnonnull(calloc(n, size))
