@@ -2,6 +2,7 @@
 #include "hub-relay/admin/delete.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_delayed.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
@@ -111,7 +112,7 @@ confirm_and_delete(const struct options *o, struct query *a)
 		    o->topic);
 	if (status != EX_OK)
 		return (status);
-	(void)bk_put_escaped(&name, bk_text_bytes(o->topic));
+	xcheck(bk_put_escaped(&name, bk_text_bytes(o->topic)));
 	describe_content(a->hubs->hub, o->topic, &t, content, sizeof(content));
 	bk_confirm(o->yes || o->dry_run,
 	    "delete topic %.*s with all its messages and subscriptions (%s)",
@@ -121,7 +122,7 @@ confirm_and_delete(const struct options *o, struct query *a)
 	if (!o->dry_run)
 		deleted = request_deletion(a, o->topic);
 	if (deleted == BK_OK) {
-		(void)bk_buf_put(&name, "\n", 1);
+		xbuf_put(&name, "\n", 1);
 		list_print(o, &name);
 	} else {
 		status = report_failure(a, o->topic, deleted);

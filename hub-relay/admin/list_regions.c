@@ -8,6 +8,7 @@
 #include "hub-relay/admin/list_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "connect/runtime.h"
 #include "format/format.h"
 #include "format/print/table.h"
@@ -174,14 +175,12 @@ query_hubs(const struct options *o, struct query *a,
 		return (
 		    bk_runtime_fail(status, "cannot read the list of hubs"));
 	totals->nshards = owners.nshards;
-	hubs = strndup((const char *)owners.hubs.data, owners.hubs.len);
+	hubs = xstrndup((const char *)owners.hubs.data, owners.hubs.len);
 	/* Allocate one report per hub. owners.hubs lists one address per line,
 	 * and a line has at least two bytes. Half of its length is therefore an
 	 * upper bound on the number of hubs. */
-	reports = calloc(owners.hubs.len / 2 + 1, sizeof(*reports));
-	status = hubs != NULL && reports != NULL ?
-	    collect_reports(a, hubs, reports, totals) :
-	    BK_ENOMEM;
+	reports = xcalloc(owners.hubs.len / 2 + 1, sizeof(*reports));
+	status = collect_reports(a, hubs, reports, totals);
 	free(reports);
 	free(hubs);
 	return (status == BK_OK ?
@@ -204,7 +203,7 @@ put(const struct options *o, const struct region_total *s, uint32_t nshards,
 	if (!o->json) {
 		bk_table_put(out, s->name, '\t');
 		bk_table_put(out, s->state, '\t');
-		(void)bk_buf_printf(out,
+		xbuf_printf(out,
 		    "%" PRIu32 "/%" PRIu32 "\t%" PRIu64 "\t%" PRIu64
 		    "\t%" PRId64 "\t%" PRIu64 "\t%" PRIu64 "\n",
 		    a->followed, a->shards, a->received, a->sent, a->lag_ms,
@@ -230,13 +229,11 @@ put(const struct options *o, const struct region_total *s, uint32_t nshards,
 int
 list_regions(const struct options *o, struct query *a)
 {
-	struct region_totals *totals = calloc(1, sizeof(*totals));
+	struct region_totals *totals = xcalloc(1, sizeof(*totals));
 	struct bk_buf out = {0};
 	int status;
 	size_t i;
 
-	if (totals == NULL)
-		return (EX_OSERR);
 	status = query_hubs(o, a, totals);
 	if (status == EX_OK)
 		list_header(o,

@@ -1,6 +1,7 @@
 /* list_retention.c - prints a topic's retention policy. */
 #include "hub-relay/admin/list_impl.h"
 
+#include "base/xalloc.h"
 #include "format/format.h"
 #include "format/print/retention_rule.h"
 
@@ -37,7 +38,7 @@ list_retention(const struct options *o, struct query *a)
 		(void)bk_json_end(&j);
 	} else {
 		bk_put_retention_rule(&out, &t.keep);
-		(void)bk_buf_put(&out, "\n", 1);
+		xbuf_put(&out, "\n", 1);
 	}
 	list_print(o, &out);
 	bk_buf_fini(&out);

@@ -8,6 +8,8 @@
  */
 #include "hub-relay/conn/client_impl.h"
 
+#include "base/xalloc.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,10 +22,8 @@
 struct client *
 client_new_group(struct client_group *g)
 {
-	struct client *c = calloc(1, sizeof(*c));
+	struct client *c = xcalloc(1, sizeof(*c));
 
-	if (c == NULL)
-		return (NULL);
 	c->group = g;
 	c->refs = 1;
 	client_streams_init(&c->attached);
@@ -107,11 +107,8 @@ broadcast(struct client_group *g)
 	for (size_t i = 0; i < g->n; i++) {
 		if ((out = client_out(g->members[i])) == NULL)
 			continue;
-		if (bk_buf_put(out, bk_buf_head(&g->out),
-			bk_buf_len(&g->out)) == 0)
-			bk_conn_flush(g->members[i]->server_conn.conn);
-		else
-			client_end(g->members[i], strerror(errno));
+		xbuf_put(out, bk_buf_head(&g->out), bk_buf_len(&g->out));
+		bk_conn_flush(g->members[i]->server_conn.conn);
 	}
 	bk_buf_fini(&g->out);
 }

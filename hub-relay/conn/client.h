@@ -107,8 +107,8 @@ void client_flush(struct client *c);
  * at offset `start`. The frame is compressed if client_compresses() holds for its size. */
 void client_flush_messages(struct client *c, size_t start);
 bool client_compresses(const struct client *c, size_t size);
-/* Create the client that stands for a group, or return NULL when out of memory.
- * client_close_group() drops that reference, and the group may then be freed. */
+/* Create the client that stands for a group. client_close_group() drops that
+ * reference, and the group may then be freed. */
 struct client *client_new_group(struct client_group *g);
 void client_close_group(struct client *c);
 /* Return the group that a client stands for, or NULL for a real connection. */

@@ -7,6 +7,8 @@
  */
 #include "hub-relay/conn/client_impl.h"
 
+#include "base/xalloc.h"
+
 #define BUNDLE_MAX 65536
 /* While deliveries alternate between clients, a frame of this size is compressed by
  * itself, so that the codec can reuse the result for the topic's next subscriber. */
@@ -32,8 +34,7 @@ client_end_bundle(void *arg)
 	if (!client_compresses(c, len))
 		return;
 	frames = bk_buf_head(out) + c->bundle.start;
-	if (bk_hub_bundle_put((struct bk_bytes){frames, len}, &packed) == -1)
-		return;
+	xcheck(bk_hub_bundle_put((struct bk_bytes){frames, len}, &packed));
 	bk_hub_codec_compress(&c->server->codec, &packed, 0);
 	if (packed.end < len) {
 		memmove(mempcpy(frames, packed.data, packed.end), frames + len,

@@ -1,8 +1,8 @@
 /* backlog_totals.c - a table of backlogs by subscriber name. */
 #include "hub-relay/core/backlog_totals.h"
 
-#include "base/array.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <stdlib.h>
@@ -30,16 +30,11 @@ find(const struct backlog_totals *t, uint32_t subscriber)
 static struct backlog_total *
 add(struct backlog_totals *t, uint32_t subscriber)
 {
-	struct backlog_total *total = calloc(1, sizeof(*total));
+	struct backlog_total *total = xcalloc(1, sizeof(*total));
 	struct bk_hub_slot *slot;
 
-	if (total == NULL ||
-	    BK_ARRAY_RESERVE(t->all, t->size, t->n + 1) == -1 ||
-	    (slot = bk_hub_table_add(&t->index, key_of(subscriber))) == NULL) {
-		free(total);
-		t->failed = true;
-		return (NULL);
-	}
+	XARRAY_RESERVE(t->all, t->size, t->n + 1);
+	slot = xnonnull(bk_hub_table_add(&t->index, key_of(subscriber)));
 	total->subscriber = subscriber;
 	slot->item = t->all[t->n++] = total;
 	return (total);
@@ -62,9 +57,9 @@ backlog_totals_count(struct backlog_totals *t, uint32_t subscriber,
 
 	if (count == 0 && t->n >= BACKLOG_NAMES_MAX)
 		return;
-	if ((total = find(t, subscriber)) != NULL ||
-	    (total = add(t, subscriber)) != NULL)
-		total->count += count;
+	if ((total = find(t, subscriber)) == NULL)
+		total = add(t, subscriber);
+	total->count += count;
 }
 
 void
@@ -150,8 +145,8 @@ backlog_totals_put(struct backlog_totals *t, const struct intern_table *names,
 		    !bk_bytes_equal(row.name,
 			bk_text_bytes(BK_DEAD_LETTER_SUBSCRIBER)))
 			continue;
-		if (b->count > 0 && bk_hub_sub_state_put(&row, rows) == -1)
-			return (-1);
+		if (b->count > 0)
+			xcheck(bk_hub_sub_state_put(&row, rows));
 	}
 	return (t->failed ? -1 : 0);
 }

@@ -14,7 +14,7 @@
  */
 #include "hub-relay/core/intern.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/core/table.h"
 
 #include <bsd/sys/queue.h>
@@ -22,7 +22,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
 #define UNIT 4
@@ -37,10 +36,6 @@
 /* A string's reference count has one byte. When the count overflows, this many
  * references move to a separate hash table. */
 #define CARRY 128
-/* A special value of the one-byte reference count. It means that the count
- * overflowed and no memory was available to record the excess. Such a string is
- * never freed. */
-#define UNCOUNTED 255
 #define CELL_UNITS_MAX ((CELL_HEAD + LONG_TEXT - 1 + UNIT - 1) / UNIT)
 
 struct long_text {
@@ -111,17 +106,12 @@ text_of(const void *owner, uint32_t number)
 struct intern_table *
 intern_new(void)
 {
-	struct intern_table *n = calloc(1, sizeof(*n));
+	struct intern_table *n = xcalloc(1, sizeof(*n));
 	uint8_t key[16];
 
-	if (n == NULL)
-		return (NULL);
 	LIST_INIT(&n->long_texts);
 	randombytes_buf(key, sizeof(key));
-	if (table_init(&n->table, PARTS, key, text_of, n) == -1) {
-		free(n);
-		return (NULL);
-	}
+	table_init(&n->table, PARTS, key, text_of, n);
 	return (n);
 }
 
@@ -166,27 +156,24 @@ free_cell(struct intern_table *n, uint32_t number, uint32_t nunits)
 /* Allocate another chunk of string storage. The unused end of the previous
  * chunk goes on a free list. The first chunk is used from offset 1, because 0
  * is not a valid string number. */
-static int
+static void
 add_chunk(struct intern_table *n)
 {
 	uint32_t end = n->nchunks * CHUNK_UNITS;
 
-	if (n->nchunks == UINT32_MAX / CHUNK_UNITS ||
-	    BK_ARRAY_GROW(n->chunks, n->nchunks) == -1)
-		return (-1);
-	n->chunks[n->nchunks] = malloc((size_t)CHUNK_UNITS * UNIT);
-	if (n->chunks[n->nchunks] == NULL)
-		return (-1);
+	/* The numbers can address 16 GiB. */
+	if (n->nchunks == UINT32_MAX / CHUNK_UNITS)
+		bk_out_of_memory();
+	XARRAY_GROW(n->chunks, n->nchunks);
+	n->chunks[n->nchunks] = xmalloc((size_t)CHUNK_UNITS * UNIT);
 	if (n->next < end)
 		free_cell(n, n->next, end - n->next);
 	n->next = end == 0 ? 1 : end;
 	n->nchunks++;
-	return (0);
 }
 
 /* Allocate `nunits` * 4 bytes of storage for one string. Return the offset of
- * that storage divided by 4, which is the number that identifies the string, or
- * 0 when out of memory. */
+ * that storage divided by 4, which is the number that identifies the string. */
 static uint32_t
 alloc_cell(struct intern_table *n, uint32_t nunits)
 {
@@ -196,27 +183,24 @@ alloc_cell(struct intern_table *n, uint32_t nunits)
 		memcpy(&n->free[nunits], cell_at(n, number), UNIT);
 		return (number);
 	}
-	if (n->next + nunits > n->nchunks * CHUNK_UNITS && add_chunk(n) == -1)
-		return (0);
+	if (n->next + nunits > n->nchunks * CHUNK_UNITS)
+		add_chunk(n);
 	number = n->next;
 	n->next += nunits;
 	return (number);
 }
 
-static int
+static void
 put_long_text(struct intern_table *n, uint8_t *cell, struct bk_bytes text)
 {
-	struct long_text *l = malloc(sizeof(*l) + text.len);
+	struct long_text *l = xmalloc(sizeof(*l) + text.len);
 	uintptr_t address = (uintptr_t)l;
 
-	if (l == NULL)
-		return (-1);
 	*l = (struct long_text){.len = text.len};
 	memcpy(l->text, text.data, text.len);
 	LIST_INSERT_HEAD(&n->long_texts, l, entry);
 	n->long_bytes += sizeof(*l) + l->len;
 	memcpy(cell + CELL_HEAD, &address, sizeof(address));
-	return (0);
 }
 
 /* Free the storage of an interned string, including any separately allocated
@@ -244,21 +228,14 @@ add_string(struct intern_table *n, struct bk_bytes text)
 	uint32_t number = alloc_cell(n, nunits);
 	uint8_t *cell;
 
-	if (number == 0)
-		return (0);
 	cell = cell_at(n, number);
 	cell[0] = 1;
 	cell[1] = text.len < LONG_TEXT ? (uint8_t)text.len : LONG_TEXT;
-	if (cell[1] == LONG_TEXT && put_long_text(n, cell, text) == -1) {
-		free_cell(n, number, nunits);
-		return (0);
-	}
+	if (cell[1] == LONG_TEXT)
+		put_long_text(n, cell, text);
 	if (text.len > 0 && text.len < LONG_TEXT)
 		memcpy(cell + CELL_HEAD, text.data, text.len);
-	if (table_add(&n->table, text, number) == -1) {
-		destroy_cell(n, number);
-		return (0);
-	}
+	table_add(&n->table, text, number);
 	return (number);
 }
 
@@ -292,25 +269,19 @@ find_overflow(const struct intern_table *n, uint32_t number)
 	return (m);
 }
 
-/* Add CARRY references to a string's entry in the overflow table, because its
- * one-byte reference count is full. Return false when out of memory. */
-static bool
+/* Add CARRY references to a string's entry in the overflow table, because its one-byte
+ * reference count is full. */
+static void
 carry(struct intern_table *n, uint32_t number)
 {
 	struct ref_overflow *m = find_overflow(n, number);
 
 	if (m == NULL) {
-		if ((m = calloc(1, sizeof(*m))) == NULL)
-			return (false);
+		m = xcalloc(1, sizeof(*m));
 		m->number = number;
 		HASH_ADD_INT(n->overflows, number, m);
-		if (m->hh.tbl == NULL) {
-			free(m);
-			return (false);
-		}
 	}
 	m->carries++;
-	return (true);
 }
 
 /* Move CARRY references out of a string's entry in the overflow table, so that
@@ -335,10 +306,10 @@ intern_ref(struct intern_table *n, uint32_t number)
 {
 	uint8_t *refs = cell_at(n, number);
 
-	if (*refs == UNCOUNTED)
-		return;
-	if (++*refs == UNCOUNTED && carry(n, number))
+	if (++*refs == UINT8_MAX) {
+		carry(n, number);
 		*refs -= CARRY;
+	}
 }
 
 void
@@ -346,9 +317,7 @@ intern_unref(struct intern_table *n, uint32_t number)
 {
 	uint8_t *refs = cell_at(n, number);
 
-	/* UNCOUNTED means that an allocation failure made the reference count
-	 * unknown. Such a string is never freed. */
-	if (*refs == UNCOUNTED || --*refs > 0)
+	if (--*refs > 0)
 		return;
 	if (borrow(n, number)) {
 		*refs = CARRY;

@@ -14,11 +14,10 @@
 
 struct intern_table;
 
-/* Return an empty table, or NULL when out of memory. */
+/* Return an empty table. */
 struct intern_table *intern_new(void);
 void intern_free(struct intern_table *n);
-/* Intern a string and take a reference. Return its number, or 0 when out of
- * memory. */
+/* Intern a string and take a reference. Return its number. */
 uint32_t intern_string(struct intern_table *n, struct bk_bytes text);
 /* Take or drop one reference to an interned string. */
 void intern_ref(struct intern_table *n, uint32_t number);

@@ -2,6 +2,7 @@
 #include "hub-relay/core/key_id.h"
 
 #include "base/varint.h"
+#include "base/xalloc.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <sodium.h>
@@ -35,19 +36,17 @@ has_fixed_key(struct bk_bytes header)
 		bk_hub_header_moves(header) != 0));
 }
 
-int
+void
 key_id_assign(struct key_range range, uint64_t id, struct bk_hub_message *m,
     struct bk_buf *space)
 {
 	if (has_fixed_key(m->header) ||
 	    m->header.len > BK_HUB_HEADER_MAX - ADDED_MAX)
-		return (0);
+		return;
 	space->start = space->end = 0;
-	if ((m->header.len > 0 &&
-		bk_buf_put(space, m->header.data, m->header.len) == -1) ||
-	    bk_hub_header_put_first_id(space, range.base + id) == -1 ||
-	    bk_hub_header_put_first_restore_id(space, range.restore_id) == -1)
-		return (-1);
+	if (m->header.len > 0)
+		xbuf_put(space, m->header.data, m->header.len);
+	xcheck(bk_hub_header_put_first_id(space, range.base + id));
+	xcheck(bk_hub_header_put_first_restore_id(space, range.restore_id));
 	m->header = bk_buf_content(space);
-	return (0);
 }

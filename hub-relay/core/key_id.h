@@ -21,9 +21,9 @@ struct key_range {
 
 struct key_range key_range_of(enum key_source source, struct bk_bytes region,
     uint64_t restore_id);
-/* Give `m` the key for the id `id` of the range, unless it has a fixed key already or its
- * header is full. m->header then points into `space`. Return 0, or -1 when out of memory. */
-int key_id_assign(struct key_range range, uint64_t id, struct bk_hub_message *m,
-    struct bk_buf *space);
+/* Give `m` the key for the id `id` of the range, unless it has a fixed key already or
+ * its header is full. m->header then points into `space`. */
+void key_id_assign(struct key_range range, uint64_t id,
+    struct bk_hub_message *m, struct bk_buf *space);
 
 #endif

@@ -2,6 +2,7 @@
 #include "hub-relay/core/region_wire.h"
 
 #include "base/varint.h"
+#include "base/xalloc.h"
 #include "wire/core/pb_inline.h"
 #include "wire/hedwig/hedwig_codec.h"
 #include "wire/hedwig/hedwig_fields.h"
@@ -11,7 +12,7 @@
 int
 region_msg_put(const struct region_msg *r, struct bk_buf *out)
 {
-	uint8_t *start = bk_buf_reserve(out,
+	uint8_t *start = xbuf_reserve(out,
 	    r->region.len + r->instance.len + r->key.len + r->source.len +
 		r->items.len + BK_HUB_SMALL);
 	uint8_t *p = start;
@@ -131,7 +132,7 @@ region_msg_decode(struct bk_bytes bytes, struct region_msg *r)
 int
 region_item_put(const struct region_item *item, struct bk_buf *items)
 {
-	uint8_t *start = bk_buf_reserve(items,
+	uint8_t *start = xbuf_reserve(items,
 	    item->topic.len + item->message.len + item->grant.len +
 		BK_HUB_SMALL);
 	struct bk_pb_part part;

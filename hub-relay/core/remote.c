@@ -2,6 +2,7 @@
 #include "hub-relay/core/remote.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "client/hub/hub.h"
 #include "config/opt/opt.h"
 
@@ -66,8 +67,8 @@ has_address(const struct remote *r, const char *address, size_t len)
 }
 
 /* Mark a region as configured, and add a list of addresses that follows its first
- * character. Return 0, or -1 when out of memory. */
-static int
+ * character. */
+static void
 add_addresses(struct remote *r, const char *list)
 {
 	size_t len;
@@ -77,15 +78,12 @@ add_addresses(struct remote *r, const char *list)
 		len = strcspn(++list, ",");
 		if (has_address(r, list, len))
 			continue;
-		if (asprintf(&all, "%s%.*s\n",
-			r->is_configured ? r->addresses : "", (int)len,
-			list) == -1)
-			return (-1);
+		xasprintf(&all, "%s%.*s\n",
+		    r->is_configured ? r->addresses : "", (int)len, list);
 		free(r->addresses);
 		r->addresses = all;
 		r->is_configured = true;
 	}
-	return (0);
 }
 
 struct remote *
@@ -100,15 +98,15 @@ remotes_add(struct remotes *rs, const char *peer, const char *self, bool is_own,
 	*why = "out of memory";
 	r = find(rs, (struct bk_bytes){(const uint8_t *)peer, name});
 	if (r == NULL) {
-		if ((r = calloc(1, sizeof(*r))) == NULL)
-			return (NULL);
+		r = xcalloc(1, sizeof(*r));
 		memcpy(r->name, peer, name);
 		LIST_INSERT_HEAD(&rs->all, r, next);
 	}
 	if (r->is_named && !is_own)
 		return (r);
 	r->is_named = is_own;
-	return (add_addresses(r, peer + name) == 0 ? r : NULL);
+	add_addresses(r, peer + name);
+	return (r);
 }
 
 void

@@ -6,6 +6,8 @@
  */
 #include "hub-relay/core/table.h"
 
+#include "base/xalloc.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,16 +52,15 @@ probe_next(struct probe *p)
 		p->slot = 0;
 }
 
-int
+void
 table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
     table_text_fn *text, const void *owner)
 {
-	t->parts = calloc(nparts, sizeof(*t->parts));
+	t->parts = xcalloc(nparts, sizeof(*t->parts));
 	t->nparts = nparts;
 	memcpy(t->key, key, sizeof(t->key));
 	t->text = text;
 	t->owner = owner;
-	return (t->parts == NULL ? -1 : 0);
 }
 
 void
@@ -128,15 +129,13 @@ rehash(const struct table *t, const struct table_part *old)
 
 /* The hash table is split into parts. Reallocate one part, with a size that
  * leaves a third of its slots free when it holds `count` strings. */
-static int
+static void
 rebuild(const struct table *t, struct table_part *part, uint32_t count)
 {
 	struct table_part old = *part;
 	uint32_t nslots = SLOTS_MIN + count / 2 * 3;
-	uint32_t *numbers = malloc(nslots * (sizeof(*numbers) + 1));
+	uint32_t *numbers = xmalloc(nslots * (sizeof(*numbers) + 1));
 
-	if (numbers == NULL)
-		return (-1);
 	*part = (struct table_part){
 	    .numbers = numbers,
 	    .tags = (uint8_t *)(numbers + nslots),
@@ -145,31 +144,26 @@ rebuild(const struct table *t, struct table_part *part, uint32_t count)
 	memset(part->tags, FREE, nslots);
 	rehash(t, &old);
 	free(old.numbers);
-	return (0);
 }
 
-int
+void
 table_reserve(struct table *t, uint32_t count)
 {
 	for (uint32_t i = 0; i < t->nparts; i++)
-		if (rebuild(t, &t->parts[i], count / t->nparts) == -1)
-			return (-1);
-	return (0);
+		rebuild(t, &t->parts[i], count / t->nparts);
 }
 
-int
+void
 table_add(struct table *t, struct bk_bytes text, uint32_t number)
 {
 	struct probe p = probe_start(t, text);
 
 	/* Keep one slot in eight free, so that probe sequences stay short. */
 	if (p.part->taken + 1 > p.part->nslots / 8 * 7) {
-		if (rebuild(t, p.part, p.part->count) == -1)
-			return (-1);
+		rebuild(t, p.part, p.part->count);
 		p = probe_start(t, text);
 	}
 	insert_at(p, number);
-	return (0);
 }
 
 void

@@ -39,20 +39,17 @@ struct table {
 	const void *owner;
 };
 
-/* Initialize an empty table with `nparts` separately resized parts. Return 0,
- * or -1 when out of memory, in which case there is nothing to free. */
-int table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
+/* Initialize an empty table with `nparts` separately resized parts. */
+void table_init(struct table *t, uint32_t nparts, const uint8_t key[16],
     table_text_fn *text, const void *owner);
 void table_fini(struct table *t);
 
-/* Make room for `count` strings in an empty table. Return 0, or -1 when out of
- * memory. */
-int table_reserve(struct table *t, uint32_t count);
+/* Make room for `count` strings in an empty table. */
+void table_reserve(struct table *t, uint32_t count);
 /* Return the number that a string maps to, or TABLE_NONE. */
 uint32_t table_find(const struct table *t, struct bk_bytes text);
-/* Add a string that is not yet in the table. Return 0, or -1 when out of
- * memory. */
-int table_add(struct table *t, struct bk_bytes text, uint32_t number);
+/* Add a string that is not yet in the table. */
+void table_add(struct table *t, struct bk_bytes text, uint32_t number);
 /* Remove a string, which must be in the table. */
 void table_remove(struct table *t, struct bk_bytes text, uint32_t number);
 size_t table_bytes(const struct table *t);

@@ -2,6 +2,7 @@
 #include "hub-relay/daemon/metrics.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 #include "hub-relay/daemon/relay_impl.h"
 #include "hub-relay/region/links.h"
@@ -130,13 +131,14 @@ put_each_backlog(struct bk_metrics *m, const struct hub *hub,
 
 		bk_buf_consume(&label, bk_buf_len(&label));
 		if (i < BACKLOG_NAMES_MAX &&
-		    !bk_bytes_equal(name, bk_text_bytes(OTHERS)) &&
-		    bk_put_escaped(&label, name) == 0 &&
-		    bk_buf_put_u8(&label, 0) == 0)
+		    !bk_bytes_equal(name, bk_text_bytes(OTHERS))) {
+			xcheck(bk_put_escaped(&label, name));
+			xbuf_put_u8(&label, 0);
 			bk_metrics_sample(m, "subscriber",
 			    (const char *)bk_buf_head(&label), value);
-		else
+		} else {
 			others = ages ? MAX(others, value) : others + value;
+		}
 	}
 	bk_metrics_sample(m, "subscriber", OTHERS, others);
 	bk_buf_fini(&label);
@@ -217,7 +219,8 @@ put_regions(struct bk_metrics *m, const struct links *links)
 {
 	struct bk_buf all = {0};
 
-	if (links_put_status(links, &all) == -1 || bk_buf_len(&all) == 0)
+	links_put_status(links, &all);
+	if (bk_buf_len(&all) == 0)
 		goto out;
 	bk_metrics_labeled_gauge(m, "region_cut_off_shards",
 	    "Shards that are disconnected from the remote region.");

@@ -9,6 +9,7 @@
 #include "hub-relay/daemon/peer_sync.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "hub-relay/core/remote.h"
 #include "meta/store/node.h"
 
@@ -125,24 +126,20 @@ apply(struct peer_sync *p)
 	warn_of_unlinked(p->hub->remotes);
 }
 
-static enum bk_status
+static void
 set_own(struct peer_sync *p, const struct options *o)
 {
 	struct bk_buf peers = {0};
 
 	for (size_t i = 0; i < o->peers.n; i++)
-		if (bk_buf_put(&peers, o->peers.values[i],
-			strlen(o->peers.values[i]) + 1) == -1) {
-			bk_buf_fini(&peers);
-			return (BK_ENOMEM);
-		}
+		xbuf_put(&peers, o->peers.values[i],
+		    strlen(o->peers.values[i]) + 1);
 	bk_buf_fini(&p->own.peers);
 	p->own.peers = peers;
 	p->own.keep_ms = o->peer_keep / BK_MS;
 	p->own.is_keep_default = o->is_peer_keep_default;
 	p->own.keep_bytes = o->peer_keep_size;
 	p->is_stored = false;
-	return (BK_OK);
 }
 
 /* Return the size of this hub's peers in `list`, or 0 if it has no node there. */
@@ -255,10 +252,10 @@ absence_limit(const struct peer_sync *p, const struct bk_hub_peers *of,
 static void
 expire_absent(struct peer_sync *p)
 {
-	struct absent_hub *absent = calloc(p->stored.n + 1, sizeof(*absent));
+	struct absent_hub *absent = xcalloc(p->stored.n + 1, sizeof(*absent));
 	size_t n = 0;
 
-	for (size_t i = 0; absent != NULL && i < p->stored.n; i++) {
+	for (size_t i = 0; i < p->stored.n; i++) {
 		const struct bk_hub_info *h = &p->stored.of[i].hub;
 		int64_t since = absent_since(p, h->id);
 
@@ -307,8 +304,9 @@ peer_sync_start(struct peer_sync *p, struct hub *hub,
 
 	p->hub = hub;
 	p->own.hub = *self;
-	if ((status = set_own(p, o)) != BK_OK ||
-	    (status = read_stored(p)) != BK_OK)
+	set_own(p, o);
+	status = BK_OK;
+	if ((status = read_stored(p)) != BK_OK)
 		return (status);
 	/* The link must have a node at all times. After a failed write,
 	 * follow_changes() tries again, and the predecessor's node expires. */
@@ -333,8 +331,7 @@ peer_sync_reload(struct peer_sync *p, const struct options *o)
 {
 	if (p->fiber == NULL)
 		return;
-	if (set_own(p, o) != BK_OK)
-		bk_log(BK_LOG_ERROR, "cannot apply --peer: out of memory");
+	set_own(p, o);
 	apply(p);
 	bk_event_signal(&p->changed);
 }

@@ -8,6 +8,7 @@
 #include "hub-relay/daemon/relay.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "connect/hub_alarm.h"
@@ -303,8 +304,9 @@ const struct bk_web_pages relay_pages = {.metrics = relay_metrics,
 static void
 print_metrics(struct relay *r)
 {
-	char *text =
-	    r->hub.ownership != NULL ? bk_metrics_json(relay_metrics, r) : NULL;
+	char *text = r->hub.ownership != NULL ?
+	    xnonnull(bk_metrics_json(relay_metrics, r)) :
+	    NULL;
 
 	r->hub.is_monitored = true;
 	if (text != NULL)
@@ -429,11 +431,9 @@ finish(struct relay *r)
 int
 relay_run(struct options *o, const struct bk_inherited *in)
 {
-	struct relay *r = calloc(1, sizeof(*r));
+	struct relay *r = xcalloc(1, sizeof(*r));
 	int status;
 
-	if (r == NULL)
-		return (EX_OSERR);
 	r->options = o;
 	r->inherited = in;
 	bk_log_summarize();

@@ -6,6 +6,7 @@
  */
 #include "hub-relay/delays/codec.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/persistence/copy_table.h"
 
 /* The first u32 of a saved table. The message index, which follows, starts with 1. */
@@ -27,16 +28,15 @@ enum {
 	RUN_FIELDS
 };
 
-int
+void
 delay_body_put(struct bk_hub_due due, const struct bk_hub_message *m,
     struct bk_buf *out)
 {
-	if (bk_buf_put_varint(out, due.kind) == -1 ||
-	    bk_buf_put_varint(out, (uint64_t)due.ms) == -1 ||
-	    bk_buf_put_varint(out, m->header.len) == -1 ||
-	    bk_buf_put(out, m->header.data, m->header.len) == -1)
-		return (-1);
-	return (bk_buf_put(out, m->body.data, m->body.len));
+	xbuf_put_varint(out, due.kind);
+	xbuf_put_varint(out, (uint64_t)due.ms);
+	xbuf_put_varint(out, m->header.len);
+	xbuf_put(out, m->header.data, m->header.len);
+	xbuf_put(out, m->body.data, m->body.len);
 }
 
 bool
@@ -66,7 +66,7 @@ continues_run(const struct delayed *d)
 	    pos_compare(d->pos, d[-1].pos) == 0);
 }
 
-static int
+static void
 put_run(const struct delayed *d, size_t n, const struct delayed *previous,
     struct bk_buf *out)
 {
@@ -85,36 +85,34 @@ put_run(const struct delayed *d, size_t n, const struct delayed *previous,
 		fields[RUN_SIZE] += d[i].size;
 	fields[RUN_SIZE] /= n;
 	for (size_t i = 0; i < RUN_FIELDS; i++)
-		if (bk_buf_put_varint(out, fields[i]) == -1)
-			return (-1);
-	return (0);
+		xbuf_put_varint(out, fields[i]);
 }
 
-static int
+static void
 put_mark(const struct downtime *d, struct bk_buf *out)
 {
-	if (d->ms == 0)
-		return (bk_buf_put_u32(out, SAVED_MARK));
-	if (bk_buf_put_u32(out, SAVED_MARK_DOWNTIME) == -1 ||
-	    bk_buf_put_varint(out, (uint64_t)d->ms) == -1 ||
-	    bk_buf_put_varint(out, d->last_id) == -1 ||
-	    bk_buf_put_varint(out, (uint64_t)d->moment_ms) == -1)
-		return (-1);
-	return (bk_buf_put_varint(out, (uint64_t)d->offset_ms));
+	if (d->ms == 0) {
+		xbuf_put_u32(out, SAVED_MARK);
+		return;
+	}
+	xbuf_put_u32(out, SAVED_MARK_DOWNTIME);
+	xbuf_put_varint(out, (uint64_t)d->ms);
+	xbuf_put_varint(out, d->last_id);
+	xbuf_put_varint(out, (uint64_t)d->moment_ms);
+	xbuf_put_varint(out, (uint64_t)d->offset_ms);
 }
 
-int
+void
 delays_save(const struct delays *t, int64_t now_ms, struct bk_buf *out)
 {
 	struct delayed previous = {0};
 
 	if (t->last_id == 0)
-		return (0);
-	if (put_mark(&t->downtime, out) == -1 ||
-	    bk_buf_put_varint(out, (uint64_t)now_ms) == -1 ||
-	    bk_buf_put_varint(out, t->last_id) == -1 ||
-	    bk_buf_put_varint(out, t->nwaiting) == -1)
-		return (-1);
+		return;
+	put_mark(&t->downtime, out);
+	xbuf_put_varint(out, (uint64_t)now_ms);
+	xbuf_put_varint(out, t->last_id);
+	xbuf_put_varint(out, t->nwaiting);
 	for (size_t i = 0, n; i < t->n; i += n) {
 		const struct delayed *d = &t->items[i];
 
@@ -123,11 +121,9 @@ delays_save(const struct delays *t, int64_t now_ms, struct bk_buf *out)
 			continue;
 		while (n < RUN_MAX && i + n < t->n && continues_run(d + n))
 			n++;
-		if (put_run(d, n, &previous, out) == -1)
-			return (-1);
+		put_run(d, n, &previous, out);
 		previous = d[n - 1];
 	}
-	return (0);
 }
 
 /* Load the run after the message *d, and set *d to the run's last message. */

@@ -1,7 +1,7 @@
 /* fetch.c - reads each log entry that holds some of the wanted messages once. */
 #include "hub-relay/delays/fetch.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/delays/codec.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/record.h"
@@ -42,10 +42,8 @@ struct fetch {
 struct fetch *
 fetch_new(struct log *log, void (*done)(void *arg), void *arg)
 {
-	struct fetch *f = calloc(1, sizeof(*f));
+	struct fetch *f = xcalloc(1, sizeof(*f));
 
-	if (f == NULL)
-		return (NULL);
 	f->log = log;
 	f->done = done;
 	f->arg = arg;
@@ -72,10 +70,8 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 
 	e->read = NULL;
 	e->status = status;
-	if (status == BK_OK &&
-	    bk_buf_put(&e->payload, entry->payload.data, entry->payload.len) ==
-		-1)
-		e->status = BK_ENOMEM;
+	if (status == BK_OK)
+		xbuf_put(&e->payload, entry->payload.data, entry->payload.len);
 	if (--e->fetch->nreading == 0)
 		e->fetch->done(e->fetch->arg);
 }
@@ -95,8 +91,7 @@ want_entry(struct fetch *f, struct bk_shard_position pos)
 	*e = (struct fetched_entry){.fetch = f,
 	    .pos = pos,
 	    .passed = UINT64_MAX};
-	if ((e->read = log_read(f->log, pos, on_entry, e)) == NULL)
-		return (NULL);
+	e->read = log_read(f->log, pos, on_entry, e);
 	f->nentries++;
 	f->nreading++;
 	return (e);
@@ -107,9 +102,10 @@ fetch_add(struct fetch *f, const struct delayed *d)
 {
 	struct fetched_entry *e;
 
-	if (f->n == MESSAGES_MAX || f->bytes >= BYTES_MAX ||
-	    BK_ARRAY_RESERVE(f->messages, f->size, f->n + 1) == -1 ||
-	    (e = want_entry(f, d->pos)) == NULL)
+	if (f->n == MESSAGES_MAX || f->bytes >= BYTES_MAX)
+		return (false);
+	XARRAY_RESERVE(f->messages, f->size, f->n + 1);
+	if ((e = want_entry(f, d->pos)) == NULL)
 		return (false);
 	f->messages[f->n++] = (struct wanted){d->id, e};
 	f->bytes += d->size;

@@ -8,8 +8,8 @@
 
 struct fetch;
 
-/* Return a fetch without messages, or NULL when out of memory. If messages are added
- * before control returns to the event loop, done() is called once all are read. */
+/* Return a fetch without messages. If messages are added before control returns to the
+ * event loop, done() is called once all are read. */
 struct fetch *fetch_new(struct log *log, void (*done)(void *arg), void *arg);
 /* Cancel the reads, and free `f`, which may be NULL. done() may call this. */
 void fetch_free(struct fetch *f);

@@ -1,8 +1,8 @@
 /* table.c - keeps a shard's delayed messages in an array and a binary heap. */
 #include "hub-relay/delays/table.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -152,11 +152,11 @@ delays_add(struct delays *t, const struct delayed *d)
 	size_t ntopics = t->ntopics;
 
 	assert(!d->has_ended && (t->n == 0 || t->items[t->n - 1].id < d->id));
-	if (t->n == DELAYS_MAX ||
-	    BK_ARRAY_RESERVE(t->items, t->size, t->n + 1) == -1 ||
-	    BK_ARRAY_RESERVE(t->queue, t->queue_size, t->n + 1) == -1 ||
-	    BK_ARRAY_RESERVE(t->topics, t->ntopics, (size_t)d->topic + 1) == -1)
+	if (t->n == DELAYS_MAX)
 		return (-1);
+	XARRAY_RESERVE(t->items, t->size, t->n + 1);
+	XARRAY_RESERVE(t->queue, t->queue_size, t->n + 1);
+	XARRAY_RESERVE(t->topics, t->ntopics, (size_t)d->topic + 1);
 	memset(t->topics + ntopics, 0,
 	    (t->ntopics - ntopics) * sizeof(*t->topics));
 	t->items[t->n++] = *d;
@@ -243,9 +243,9 @@ shrink(void *array, size_t *capacity, size_t n, size_t size)
 {
 	void *smaller;
 
-	if (n >= *capacity / 2 ||
-	    (smaller = reallocarray(array, n + 1, size)) == NULL)
+	if (n >= *capacity / 2)
 		return (array);
+	smaller = xreallocarray(array, n + 1, size);
 	*capacity = n + 1;
 	return (smaller);
 }

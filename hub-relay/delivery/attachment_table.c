@@ -10,7 +10,7 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -25,18 +25,15 @@ static_assert(sizeof(void *) < 8 ||
 	sizeof(struct attachment) == ATTACHMENT_SIZE,
     "must fill two cache lines on a 64-bit system");
 
-static int
+static void
 grow_pool(struct deliver *d)
 {
 	struct attachment *chunk;
 
-	if (BK_ARRAY_GROW(d->chunks, d->nchunks) == -1)
-		return (-1);
-	if ((chunk = aligned_alloc(ATTACHMENT_SIZE,
-		 POOL_CHUNK * sizeof(*chunk))) == NULL)
-		return (-1);
+	XARRAY_GROW(d->chunks, d->nchunks);
+	chunk = xnonnull(
+	    aligned_alloc(ATTACHMENT_SIZE, POOL_CHUNK * sizeof(*chunk)));
 	d->chunks[d->nchunks++] = chunk;
-	return (0);
 }
 
 struct attachment *
@@ -49,8 +46,8 @@ attachment_table_alloc(struct deliver *d)
 		assert(attachment_at(d, number)->state == ATTACHMENT_FREE);
 		d->unused = attachment_at(d, number)->chain;
 	} else {
-		if (d->used == d->nchunks * POOL_CHUNK && grow_pool(d) == -1)
-			return (NULL);
+		if (d->used == d->nchunks * POOL_CHUNK)
+			grow_pool(d);
 		number = ++d->used;
 	}
 	a = attachment_at(d, number);
@@ -78,17 +75,14 @@ bucket(const struct deliver *d, uint32_t topic, uint32_t subscriber)
 	return (&d->buckets[(hash >> 32) * d->nbuckets >> 32]);
 }
 
-static int
+static void
 grow_buckets(struct deliver *d)
 {
 	uint32_t i, next, *link, *old = d->buckets, n = d->nbuckets;
 	struct attachment *a;
 
-	if ((d->buckets = calloc(n == 0 ? BUCKETS_FIRST : (size_t)n * 2,
-		 sizeof(*old))) == NULL) {
-		d->buckets = old;
-		return (-1);
-	}
+	d->buckets =
+	    xcalloc(n == 0 ? BUCKETS_FIRST : (size_t)n * 2, sizeof(*old));
 	d->nbuckets = n == 0 ? BUCKETS_FIRST : n * 2;
 	for (i = 0; i < n; i++)
 		for (next = old[i]; next != 0;) {
@@ -99,18 +93,17 @@ grow_buckets(struct deliver *d)
 			*link = a->number;
 		}
 	free(old);
-	return (0);
 }
 
-int
+void
 attachment_table_add(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 	struct topic *topic = topics_at(d->topics, a->topic);
 	uint32_t *link;
 
-	if (d->count >= d->nbuckets && grow_buckets(d) == -1)
-		return (-1);
+	if (d->count >= d->nbuckets)
+		grow_buckets(d);
 	link = bucket(d, a->topic, a->subscriber);
 	a->chain = *link;
 	*link = a->number;
@@ -121,7 +114,6 @@ attachment_table_add(struct attachment *a)
 	d->count++;
 	d->transients += a->is_transient;
 	d->evicted += a->state == ATTACHMENT_EVICTED;
-	return (0);
 }
 
 void

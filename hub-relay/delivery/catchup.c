@@ -15,7 +15,7 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/backlog.h"
 
 #include <assert.h>
@@ -218,37 +218,31 @@ failed(struct attachment *a, enum bk_status status)
 }
 
 /* Advance the attachment past the messages that are finished, or that the message
- * bound has discarded. Return 0, or -1 when out of memory. */
-static int
+ * bound has discarded. */
+static void
 skip_finished(struct attachment *a)
 {
 	uint64_t first = attachment_next_unfinished(a, a->next);
 
 	if (first <= a->next)
-		return (0);
+		return;
 	if (attachment_jobs(a) != NULL)
 		backlog_trim(a->deliver->topics, attachment_jobs(a));
-	if (window_jump(a, first) == -1)
-		return (-1);
+	window_jump(a, first);
 	attachment_skipped(a);
-	return (0);
 }
 
 /* Start looking up the attachment's messages in the index, from id a->next. */
-static int
+static void
 start_walk(struct attachment *a)
 {
 	struct deliver *d = a->deliver;
 
-	if (skip_finished(a) == -1)
-		return (-1);
+	skip_finished(a);
 	index_walk_free(a->catchup->walk);
 	a->catchup->walk = index_walk_new(d->index, a->topic, a->next);
-	if (a->catchup->walk == NULL)
-		return (-1);
 	a->behind = false;
 	index_walk_next(a->catchup->walk, on_hits, a);
-	return (0);
 }
 
 static void
@@ -267,16 +261,16 @@ start_catchup(struct attachment *a)
 		attachment_block(a);
 		return;
 	}
-	if (!kept && (a->catchup = calloc(1, sizeof(*a->catchup))) == NULL) {
-		retry_later(a);
-		return;
-	}
+	if (!kept)
+		a->catchup = xcalloc(1, sizeof(*a->catchup));
 	attachment_set_state(a, ATTACHMENT_READING);
 	d->reading++;
 	d->hub->catchups += !kept;
-	if ((kept ? skip_finished(a) : start_walk(a)) == -1)
-		failed(a, BK_ENOMEM);
-	else if (kept)
+	if (kept)
+		skip_finished(a);
+	else
+		start_walk(a);
+	if (kept)
 		read_next(a);
 }
 
@@ -558,23 +552,19 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	}
 }
 
-/*
- * Append `n` results of an index lookup to c->hits, and drop the elements that
- * are already processed. Return 0, or -1 when out of memory.
- */
-static int
+/* Append `n` results of an index lookup to c->hits, and drop the elements that are
+ * already processed. */
+static void
 add_hits(struct catchup *c, const struct index_hit *hits, size_t n)
 {
 	size_t left = c->n - c->i;
 
-	if (BK_ARRAY_RESERVE(c->hits, c->size, left + n) == -1)
-		return (-1);
+	XARRAY_RESERVE(c->hits, c->size, left + n);
 	memmove(c->hits, c->hits + c->i, left * sizeof(*hits));
 	memcpy(c->hits + left, hits, n * sizeof(*hits));
 	c->ahead = c->ahead > c->i ? c->ahead - c->i : 0;
 	c->n = left + n;
 	c->i = 0;
-	return (0);
 }
 
 /* Receive the result of the index lookup that read_ahead() started: the next
@@ -587,8 +577,8 @@ on_early_hits(void *arg, enum bk_status status, const struct index_hit *hits,
 	struct attachment *a = arg;
 	struct catchup *c = a->catchup;
 
-	if (status == BK_OK && add_hits(c, hits, n) == -1)
-		status = BK_ENOMEM;
+	if (status == BK_OK)
+		add_hits(c, hits, n);
 	c->early = false;
 	c->early_status = status;
 	if (c->awaits_hits) {
@@ -607,13 +597,11 @@ on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
 	if (status == BK_ENOENTRY && !a->behind) {
 		finish(a);
 	} else if (status == BK_ENOENTRY) {
-		if (start_walk(a) == -1)
-			failed(a, BK_ENOMEM);
+		start_walk(a);
 	} else if (status != BK_OK) {
 		failed(a, status);
-	} else if (add_hits(c, hits, n) == -1) {
-		failed(a, BK_ENOMEM);
 	} else {
+		add_hits(c, hits, n);
 		read_next(a);
 	}
 }

@@ -9,6 +9,8 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -29,10 +31,8 @@ struct deliver *
 deliver_new(struct hub *hub, struct topics *topics, struct log *log,
     struct index *ix, const struct deliver_events *events, void *arg)
 {
-	struct deliver *d = calloc(1, sizeof(*d));
+	struct deliver *d = xcalloc(1, sizeof(*d));
 
-	if (d == NULL)
-		return (NULL);
 	d->hub = hub;
 	d->topics = topics;
 	d->log = log;
@@ -187,11 +187,12 @@ deliver_attach(struct deliver *d, const struct attachment_params *p)
 	a->individual = p->individual;
 	a->is_halted = attachment_prefs(a).pause_ms != 0;
 	a->behind = a->next <= topics_at(d->topics, p->topic)->last;
-	if (!set_filter(a, p) || attachment_table_add(a) == -1) {
+	if (!set_filter(a, p)) {
 		filter_free(a->filter);
 		attachment_table_release(a);
 		return (NULL);
 	}
+	attachment_table_add(a);
 	a->client = p->client;
 	a->client_id = p->client_id;
 	client_join(a);
@@ -296,13 +297,10 @@ deliver_evict(struct attachment *a)
 		attachment_set_state(mark, ATTACHMENT_EVICTED);
 		mark->topic = a->topic;
 		mark->subscriber = a->subscriber;
-		if (attachment_table_add(mark) == 0) {
-			mark->client = a->client;
-			client_join(mark);
-			intern_ref(a->deliver->hub->names, mark->subscriber);
-		} else {
-			attachment_table_release(mark);
-		}
+		attachment_table_add(mark);
+		mark->client = a->client;
+		client_join(mark);
+		intern_ref(a->deliver->hub->names, mark->subscriber);
 	}
 	deliver_detach(a);
 }

@@ -239,7 +239,7 @@ client_stalled(struct client *c)
  * when out of memory. */
 struct attachment *attachment_table_alloc(struct deliver *d);
 void attachment_table_release(struct attachment *a);
-int attachment_table_add(struct attachment *a);
+void attachment_table_add(struct attachment *a);
 void attachment_table_remove(struct attachment *a);
 /* Look up a subscriber's attachment on a topic, and return NULL if there is
  * none. If `evicted` is NULL, look for the current attachment. Otherwise look
@@ -289,12 +289,11 @@ bool window_open(const struct attachment *a);
 /* Return how many more messages may be sent before the attachment reaches its
  * limit on unconsumed messages. The result is at most `max`. */
 size_t window_capacity(const struct attachment *a, size_t max);
-/* Record that message `id` was sent, and count it toward the attachment's limit
- * on unconsumed messages. Return 0, or -1 when out of memory. */
-int window_sent(struct attachment *a, uint64_t id);
-/* Skip messages, so that `id` is the next one to send. Return 0, or -1 when out
- * of memory. */
-int window_jump(struct attachment *a, uint64_t id);
+/* Record that message `id` was sent, and count it toward the attachment's limit on
+ * unconsumed messages. */
+void window_sent(struct attachment *a, uint64_t id);
+/* Skip messages, so that `id` is the next one to send. */
+void window_jump(struct attachment *a, uint64_t id);
 void window_consumed(struct attachment *a, uint64_t id);
 void window_free(struct attachment *a);
 

@@ -42,8 +42,8 @@ attachment_next_unfinished(const struct attachment *a, uint64_t id)
 	return (MIN(first, needed));
 }
 
-/* Add the message `m` to an attachment's job list, and count it as delivered.
- * Return the job and set *l to its list. Return NULL when out of memory. */
+/* Add the message `m` to an attachment's job list, and count it as delivered. Return
+ * the job and set *l to its list. */
 static struct job *
 add_job(struct attachment *a, const struct record *m, struct job_list **l)
 {
@@ -51,8 +51,7 @@ add_job(struct attachment *a, const struct record *m, struct job_list **l)
 
 	*l =
 	    jobs_open(topics_jobs(a->deliver->topics), a->topic, a->subscriber);
-	if (*l == NULL || (j = jobs_get(*l, m->id)) == NULL)
-		return (NULL);
+	j = jobs_get(*l, m->id);
 	if (m->id > (*l)->frontier) {
 		(*l)->frontier = m->id;
 		jobs_touch(*l, NULL);
@@ -96,11 +95,6 @@ attachment_send_job(struct attachment *a, const struct record *m)
 	struct job_list *l;
 	struct job *j = add_job(a, m, &l);
 
-	if (j == NULL) {
-		client_end(a->client, "out of memory");
-		a->paused = true;
-		return (true);
-	}
 	if (queue_ops != NULL) {
 		if (a->delivery > 0)
 			j->deliveries = MAX(j->deliveries, a->delivery - 1U);

@@ -1,6 +1,7 @@
 /* filter.c - matches message headers against a subscription's filter. */
 #include "hub-relay/delivery/filter.h"
 
+#include "base/xalloc.h"
 #include "wire/hedwig/hedwig_jobs.h"
 
 #include <stdlib.h>
@@ -23,10 +24,8 @@ filter_known(struct bk_bytes name)
 struct filter *
 filter_new(struct bk_bytes wanted)
 {
-	struct filter *f = malloc(sizeof(*f) + wanted.len);
+	struct filter *f = xmalloc(sizeof(*f) + wanted.len);
 
-	if (f == NULL)
-		return (NULL);
 	*f = (struct filter){.wanted = {f->map, wanted.len}};
 	if (wanted.len != 0)
 		memcpy(f->map, wanted.data, wanted.len);

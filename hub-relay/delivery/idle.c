@@ -13,7 +13,7 @@
  */
 #include "hub-relay/delivery/deliver_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -54,9 +54,8 @@ first_unused(struct idle *idle)
 
 	if (idle->unused != 0)
 		return (idle->groups[idle->unused - 1]);
-	if (BK_ARRAY_GROW(idle->groups, idle->ngroups) == -1 ||
-	    (g = calloc(1, sizeof(*g))) == NULL)
-		return (NULL);
+	XARRAY_GROW(idle->groups, idle->ngroups);
+	g = xcalloc(1, sizeof(*g));
 	idle->groups[idle->ngroups++] = g;
 	idle->unused = g->number = idle->ngroups;
 	return (g);
@@ -69,15 +68,11 @@ group_new(struct deliver *d, const struct attachment_params *p, uint64_t hash)
 	struct bk_hub_slot *slot;
 	uint32_t options = 0;
 
-	if (g == NULL ||
-	    (p->filtered && p->options.len > 0 &&
-		(options = intern_string(d->hub->names, p->options)) == 0))
+	if (g == NULL)
 		return (NULL);
-	if ((slot = bk_hub_table_add(&d->idle.open, hash)) == NULL) {
-		if (options != 0)
-			intern_unref(d->hub->names, options);
-		return (NULL);
-	}
+	if (p->filtered && p->options.len > 0)
+		options = intern_string(d->hub->names, p->options);
+	slot = xnonnull(bk_hub_table_add(&d->idle.open, hash));
 	slot->item = g;
 	d->idle.unused = g->next_unused;
 	*g = (struct idle_group){.deliver = d,

@@ -95,10 +95,8 @@ notice_gap(struct attachment *a, uint64_t last)
 	if (last < a->next || client_out(a->client) == NULL)
 		return;
 	attachment_report_loss(a, a->next, last);
-	if (window_jump(a, last + 1) == -1)
-		client_end(a->client, "out of memory");
-	else
-		attachment_skipped(a);
+	window_jump(a, last + 1);
+	attachment_skipped(a);
 }
 
 void

@@ -126,10 +126,8 @@ pass_over(struct attachment *a, const struct record *m)
 	if (a->is_transient && a->is_native)
 		notice_send(a->deliver, a->client, a->topic, a->subscriber, "",
 		    m->id);
-	if (window_jump(a, m->id + 1) == -1)
-		client_end(a->client, "out of memory");
-	else
-		attachment_skipped(a);
+	window_jump(a, m->id + 1);
+	attachment_skipped(a);
 	return (true);
 }
 
@@ -145,7 +143,8 @@ viewed_jobs(const struct attachment *a)
 	    intern_find(a->deliver->hub->names, name)));
 }
 
-/* If the next message is one of the viewed jobs, send it with its tries and return true. */
+/* If the next message is one of the viewed jobs, send it with its tries and return
+ * true. */
 static bool
 send_viewed(struct attachment *a, const struct job_list *viewed,
     const struct record *m)
@@ -156,10 +155,8 @@ send_viewed(struct attachment *a, const struct job_list *viewed,
 	if (j == NULL)
 		return (false);
 	r = attachment_job_delivery(a, j, m->body, j->tries + 1);
-	if (window_sent(a, m->id) == -1)
-		client_end(a->client, "out of memory");
-	else
-		attachment_send_response(a, &r);
+	window_sent(a, m->id);
+	attachment_send_response(a, &r);
 	return (true);
 }
 
@@ -193,10 +190,7 @@ send_batch(struct attachment *a, const struct record *m, size_t n)
 
 	a->failures = 0;
 	if (next > a->next) {
-		if (window_jump(a, next) == -1) {
-			client_end(a->client, "out of memory");
-			return (n);
-		}
+		window_jump(a, next);
 		attachment_skipped(a);
 		return (0);
 	}
@@ -223,10 +217,8 @@ send_batch(struct attachment *a, const struct record *m, size_t n)
 			attachment_skipped(a);
 			continue;
 		}
-		if (!a->individual && window_sent(a, m[i].id) == -1) {
-			client_end(a->client, "out of memory");
-			return (n);
-		}
+		if (!a->individual)
+			window_sent(a, m[i].id);
 		if (m[i].time_ms != time_ms) {
 			count_lag(d, time_ms, count - timed);
 			time_ms = m[i].time_ms;
@@ -316,10 +308,8 @@ send_run(struct attachment *a, const struct record *m)
 		send_packed(a, m);
 		return (a->next > record_last_id(m));
 	}
-	if ((records = stored_run_records(m)) != NULL)
-		return (send_records(a, records, m->run->n));
-	client_end(a->client, "out of memory");
-	return (true);
+	records = stored_run_records(m);
+	return (send_records(a, records, m->run->n));
 }
 
 bool

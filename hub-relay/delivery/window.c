@@ -7,6 +7,7 @@
 #include "hub-relay/delivery/deliver_impl.h"
 
 #include "base/ring.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -93,61 +94,53 @@ window_capacity(const struct attachment *a, size_t max)
 						   max);
 }
 
-static int
+static void
 push(struct sparse *s, uint64_t id)
 {
 	if (s->n == s->size) {
-		uint64_t *ids = bk_ring_grow(s->ids, sizeof(*ids), &s->first,
-		    &s->size, SPARSE_FIRST);
+		uint64_t *ids = xnonnull(bk_ring_grow(s->ids, sizeof(*ids),
+		    &s->first, &s->size, SPARSE_FIRST));
 
-		if (ids == NULL)
-			return (-1);
 		s->ids = ids;
 	}
 	s->ids[(s->first + s->n++) & (s->size - 1)] = id;
-	return (0);
 }
 
 /* Start keeping a list of the ids that were sent but not consumed. While those
  * ids are consecutive, a count describes them. Call this before messages are
  * skipped, which leaves a gap in the ids. */
-static int
+static void
 track_ids(struct attachment *a)
 {
 	uint32_t i;
 
 	if (a->sparse != NULL || a->window == 0)
-		return (0);
-	if ((a->sparse = calloc(1, sizeof(*a->sparse))) == NULL)
-		return (-1);
+		return;
+	a->sparse = xcalloc(1, sizeof(*a->sparse));
 	for (i = a->outstanding; i > 0; i--)
-		if (push(a->sparse, a->sent - i + 1) == -1)
-			return (-1);
-	return (0);
+		push(a->sparse, a->sent - i + 1);
 }
 
-int
+void
 window_sent(struct attachment *a, uint64_t id)
 {
 	assert(id == a->next);
-	if (a->filter != NULL && track_ids(a) == -1)
-		return (-1);
-	if (a->sparse != NULL && push(a->sparse, id) == -1)
-		return (-1);
+	if (a->filter != NULL)
+		track_ids(a);
+	if (a->sparse != NULL)
+		push(a->sparse, id);
 	a->outstanding++;
 	a->sent = id;
 	a->next = id + 1;
-	return (0);
 }
 
-int
+void
 window_jump(struct attachment *a, uint64_t id)
 {
-	if (a->outstanding != 0 && !a->individual && track_ids(a) == -1)
-		return (-1);
+	if (a->outstanding != 0 && !a->individual)
+		track_ids(a);
 	attachment_skip_jobs(a, id);
 	a->next = id;
-	return (0);
 }
 
 void

@@ -8,7 +8,7 @@
  */
 #include "hub-relay/index/index_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/packed_entry.h"
@@ -27,21 +27,19 @@ static_assert(TOPICS_MAX <= 1 << (2 * RADIX_BITS),
 
 /* Functions that add messages to the index. */
 
-static int
+static void
 push(struct index *ix, const struct item *item)
 {
 	struct topic *t = topics_at(ix->topics, item->topic);
 
-	if (BK_ARRAY_RESERVE(ix->items, ix->size, ix->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(ix->items, ix->size, ix->n + 1);
 	ix->items[ix->n] = *item;
 	ix->items[ix->n++].before = t->recent;
 	t->recent = (uint32_t)ix->n;
 	ix->bytes += item->bytes;
-	return (0);
 }
 
-int
+void
 index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_position pos, size_t bytes)
 {
@@ -51,22 +49,23 @@ index_add(struct index *ix, uint32_t topic, uint64_t id,
 	if (!topics_has(ix->topics, topic))
 		/* The topic was removed while the message was being stored, so
 		 * there is nothing to index. */
-		return (0);
+		return;
 	recent = topics_at(ix->topics, topic)->recent;
 	last = recent != 0 ? &ix->items[recent - 1] : NULL;
-	if (last == NULL || pos_compare(last->pos, pos) != 0)
-		return (push(ix,
+	if (last == NULL || pos_compare(last->pos, pos) != 0) {
+		push(ix,
 		    &(struct item){.topic = topic,
 			.pos = pos,
 			.first = id,
-			.bytes = weight}));
+			.bytes = weight});
+		return;
+	}
 	last->more = (uint32_t)(id - last->first);
 	last->bytes += weight;
 	ix->bytes += weight;
-	return (0);
 }
 
-int
+void
 index_add_messages(struct index *ix, const struct record *m, size_t n,
     struct bk_shard_position pos)
 {
@@ -81,14 +80,11 @@ index_add_messages(struct index *ix, const struct record *m, size_t n,
 			    (run->n - 1) * MESSAGE_COST;
 		/* The index keeps only the range of ids and the total size, so
 		 * the rest of a topic's run is added as one message. */
-		if (index_add(ix, m[i].topic, m[i].id, pos, m[i].body.len) ==
-			-1 ||
-		    (rest > 0 &&
+		index_add(ix, m[i].topic, m[i].id, pos, m[i].body.len);
+		if (rest > 0)
 			index_add(ix, m[i].topic, record_last_id(&m[end - 1]),
-			    pos, rest - MESSAGE_COST) == -1))
-			return (-1);
+			    pos, rest - MESSAGE_COST);
 	}
-	return (0);
 }
 
 bool
@@ -150,7 +146,7 @@ hit_of(const struct item *item)
 
 /* Encode the list of log entries that hold one topic's messages, oldest
  * first. */
-static int
+static void
 put_topic(const struct index *ix, struct segment_writer *w, struct head head,
     uint32_t number, uint32_t *chain)
 {
@@ -159,15 +155,11 @@ put_topic(const struct index *ix, struct segment_writer *w, struct head head,
 
 	for (uint32_t i = head.item + 1; i != 0; i = ix->items[i - 1].before)
 		chain[n++] = i - 1;
-	if (segment_put_topic(w, head.topic, before != 0 ? number - before : 0,
-		n) != 0)
-		return (-1);
+	segment_put_topic(w, head.topic, before != 0 ? number - before : 0, n);
 	while (n-- > 0) {
 		hit = hit_of(&ix->items[chain[n]]);
-		if (segment_put_hit(w, &hit) != 0)
-			return (-1);
+		segment_put_hit(w, &hit);
 	}
-	return (0);
 }
 
 /* Return the total size of the indexed messages of the topics in `heads`.
@@ -189,24 +181,22 @@ bytes_of(const struct index *ix, const struct head *heads, size_t n)
 static int
 write_body(const struct index *ix, struct bk_buf *body)
 {
-	struct head *heads = reallocarray(NULL, 2 * ix->n + 1, sizeof(*heads));
-	uint32_t *chain = reallocarray(NULL, ix->n + 1, sizeof(*chain));
+	struct head *heads = xreallocarray(NULL, 2 * ix->n + 1, sizeof(*heads));
+	uint32_t *chain = xreallocarray(NULL, ix->n + 1, sizeof(*chain));
 	struct segment s = {.number = index_end(ix)};
 	struct segment_writer w;
 	int rc = -1;
 
-	if (heads == NULL || chain == NULL)
-		goto out;
 	if (ix->n > 0) {
 		s.low = ix->items[0].pos.ledger;
 		s.end = ix->items[ix->n - 1].pos;
 	}
 	s.ntopics = (uint32_t)find_heads(ix, heads);
 	s.bytes = bytes_of(ix, heads, s.ntopics);
-	rc = segment_begin(&w, &s, body);
-	for (size_t i = 0; i < s.ntopics && rc == 0; i++)
-		rc = put_topic(ix, &w, heads[i], s.number, chain);
-out:
+	segment_begin(&w, &s, body);
+	rc = 0;
+	for (size_t i = 0; i < s.ntopics; i++)
+		put_topic(ix, &w, heads[i], s.number, chain);
 	free(heads);
 	free(chain);
 	return (rc);
@@ -224,7 +214,7 @@ index_put(struct index *ix, struct bk_buf *out)
 		r.body = bk_buf_content(&body);
 		log_end_entry(ix->log);
 		(void)log_out(ix->log);
-		rc = record_put(&r, out);
+		record_put(&r, out);
 	}
 	bk_buf_fini(&body);
 	ix->put = rc == 0;
@@ -233,14 +223,11 @@ index_put(struct index *ix, struct bk_buf *out)
 
 /* Functions that replace the in-memory index with a stored REC_INDEX record. */
 
-static int
+static void
 add_segment(struct index *ix, const struct index_segment *s)
 {
-	if (BK_ARRAY_RESERVE(ix->segments, ix->segments_size,
-		ix->nsegments + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(ix->segments, ix->segments_size, ix->nsegments + 1);
 	ix->segments[ix->nsegments++] = *s;
-	return (0);
 }
 
 /*
@@ -278,7 +265,7 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 		if (ix->items[i].bytes != 0)
 			/* push() cannot fail here, because it only adds back an
 			 * element for which the array already has space. */
-			(void)push(ix, &ix->items[i]);
+			push(ix, &ix->items[i]);
 	if (ix->n == 0) {
 		free(ix->items);
 		ix->items = NULL;
@@ -320,14 +307,13 @@ index_apply(struct index *ix, const struct record *r,
 		return (status);
 	if (s.number != index_end(ix))
 		return (BK_EBADMETA);
-	if (add_segment(ix, &(struct index_segment){pos, s.low}) != 0)
-		return (BK_ENOMEM);
+	add_segment(ix, &(struct index_segment){pos, s.low});
 	ix->put = false;
 	close_items(ix, s.end, s.number);
 	return (BK_OK);
 }
 
-int
+void
 index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost)
 {
@@ -337,19 +323,17 @@ index_skip_lost(struct index *ix, const struct record *r,
 
 	if (segment_open(r->body, &next) != BK_OK ||
 	    next.number <= index_end(ix))
-		return (0);
+		return;
 	if (missing.low > lost.ledger)
 		missing.low = lost.ledger;
 	while (index_end(ix) < next.number)
-		if (add_segment(ix, &missing) != 0)
-			return (-1);
+		add_segment(ix, &missing);
 	close_items(ix, lost, next.number - 1);
-	return (0);
 }
 
 /* Functions that save the index in a snapshot and load it again. */
 
-static int
+static void
 save_item(const struct item *item, struct bk_buf *out)
 {
 	uint8_t bytes[70], *p = bytes;
@@ -360,7 +344,7 @@ save_item(const struct item *item, struct bk_buf *out)
 	p += bk_varint_put(p, item->first);
 	p += bk_varint_put(p, item->more);
 	p += bk_varint_put(p, item->bytes);
-	return (bk_buf_put(out, bytes, (size_t)(p - bytes)));
+	xbuf_put(out, bytes, (size_t)(p - bytes));
 }
 
 /* Append the in-memory index (ix->items) to a snapshot, without the elements of
@@ -370,8 +354,8 @@ save_item(const struct item *item, struct bk_buf *out)
 static int
 save_items(const struct index *ix, struct bk_buf *out)
 {
-	bool *live = calloc(ix->n + 1, sizeof(*live));
-	int rc = live != NULL ? 0 : -1;
+	bool *live = xcalloc(ix->n + 1, sizeof(*live));
+	int rc = 0;
 
 	for (size_t i = ix->n; i-- > 0 && rc == 0;) {
 		const struct item *item = &ix->items[i];
@@ -384,7 +368,7 @@ save_items(const struct index *ix, struct bk_buf *out)
 	}
 	for (size_t i = 0; i < ix->n && rc == 0; i++)
 		if (live[i])
-			rc = save_item(&ix->items[i], out);
+			save_item(&ix->items[i], out);
 	free(live);
 	return (rc);
 }
@@ -394,15 +378,14 @@ index_save(const struct index *ix, struct bk_buf *out)
 {
 	const struct index_segment *s;
 
-	if (bk_buf_put_u32(out, SAVED_VERSION) != 0 ||
-	    bk_buf_put_u32(out, ix->first) != 0 ||
-	    bk_buf_put_u32(out, (uint32_t)ix->nsegments) != 0)
-		return (-1);
-	for (s = ix->segments; s < ix->segments + ix->nsegments; s++)
-		if (bk_buf_put_u32(out, s->pos.ledger) != 0 ||
-		    bk_buf_put_u32(out, s->pos.entry) != 0 ||
-		    bk_buf_put_u32(out, s->low) != 0)
-			return (-1);
+	xbuf_put_u32(out, SAVED_VERSION);
+	xbuf_put_u32(out, ix->first);
+	xbuf_put_u32(out, (uint32_t)ix->nsegments);
+	for (s = ix->segments; s < ix->segments + ix->nsegments; s++) {
+		xbuf_put_u32(out, s->pos.ledger);
+		xbuf_put_u32(out, s->pos.entry);
+		xbuf_put_u32(out, s->low);
+	}
 	return (save_items(ix, out));
 }
 
@@ -420,8 +403,7 @@ load_items(struct index *ix, struct bk_cursor *c)
 		item.bytes = (uint32_t)bk_cursor_varint(c);
 		if (c->failed || !topics_has(ix->topics, item.topic))
 			return (BK_EBADMETA);
-		if (push(ix, &item) != 0)
-			return (BK_ENOMEM);
+		push(ix, &item);
 	}
 	return (BK_OK);
 }
@@ -445,8 +427,7 @@ index_load(struct index *ix, struct bk_bytes saved)
 		s.pos.ledger = bk_cursor_u32(&c);
 		s.pos.entry = bk_cursor_u32(&c);
 		s.low = bk_cursor_u32(&c);
-		if (add_segment(ix, &s) != 0)
-			return (BK_ENOMEM);
+		add_segment(ix, &s);
 	}
 	return (load_items(ix, &c));
 }
@@ -501,20 +482,15 @@ index_open_end(const struct index *ix)
 struct index *
 index_new(struct topics *topics, struct log *log)
 {
-	struct index *ix = calloc(1, sizeof(*ix));
+	struct index *ix = xcalloc(1, sizeof(*ix));
 	struct bk_env *env = log_env(log);
 
-	if (ix == NULL)
-		return (NULL);
 	ix->topics = topics;
 	ix->log = log;
 	ix->first = 1;
 	TAILQ_INIT(&ix->due);
-	ix->walk_timer = env->ops->timer_new(env, index_walks_run, ix);
-	if (ix->walk_timer == NULL) {
-		free(ix);
-		return (NULL);
-	}
+	ix->walk_timer =
+	    xnonnull(env->ops->timer_new(env, index_walks_run, ix));
 	return (ix);
 }
 

@@ -22,13 +22,13 @@ struct index;
 struct index *index_new(struct topics *topics, struct log *log);
 void index_free(struct index *ix);
 
-/* Index a stored or replayed message. Log positions must ascend, and so must
- * the message ids within each topic. Return 0, or -1 when out of memory. */
-int index_add(struct index *ix, uint32_t topic, uint64_t id,
+/* Index a stored or replayed message. Log positions must ascend, and so must the
+ * message ids within each topic. */
+void index_add(struct index *ix, uint32_t topic, uint64_t id,
     struct bk_shard_position pos, size_t bytes);
 /* Like index_add(), for `n` records of the entry at `pos`. Only the last may have a
  * run. */
-int index_add_messages(struct index *ix, const struct record *m, size_t n,
+void index_add_messages(struct index *ix, const struct record *m, size_t n,
     struct bk_shard_position pos);
 /*
  * index_due() returns true when enough messages are indexed in memory to write
@@ -43,14 +43,11 @@ int index_put(struct index *ix, struct bk_buf *out);
  * messages that it covers from the in-memory index. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
     struct bk_shard_position pos);
-/*
- * If the replay skipped lost log entries, call this before passing the index
- * record `r` to index_apply(). The lost entries may have held the index records
- * of earlier segments. This function adds those segments to the index, so that
- * segment numbers stay consecutive. `lost` is the position of the last lost
- * entry. Return 0, or -1 when out of memory.
- */
-int index_skip_lost(struct index *ix, const struct record *r,
+/* If the replay skipped lost log entries, call this before passing the index record
+ * `r` to index_apply(). The lost entries may have held the index records of earlier
+ * segments. This function adds those segments to the index, so that segment numbers
+ * stay consecutive. `lost` is the position of the last lost entry. */
+void index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost);
 /* Save or load the index as part of a snapshot: the list of finished segments,
  * and the open segment. index_save() returns 0, or -1 when out of memory.
@@ -132,6 +129,6 @@ struct index_scan {
 	uint32_t number;
 	struct index_segment segment;
 };
-int index_scan(struct index *ix, uint32_t number, struct index_scan *scan);
+void index_scan(struct index *ix, uint32_t number, struct index_scan *scan);
 
 #endif

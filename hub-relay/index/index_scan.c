@@ -16,9 +16,8 @@ read_entry(struct index_scan *scan, struct bk_shard_position pos)
 {
 	if (pos_compare(pos, scan->segment.pos) >= 0)
 		scan->done(scan->arg, BK_OK);
-	else if ((scan->read = log_read(scan->log, pos, on_entry, scan)) ==
-	    NULL)
-		scan->done(scan->arg, BK_ENOMEM);
+	else
+		scan->read = log_read(scan->log, pos, on_entry, scan);
 }
 
 static void
@@ -55,7 +54,7 @@ on_previous(void *arg, enum bk_status status, const struct log_entry *entry)
 		    (struct bk_shard_position){scan->segment.low, 0});
 }
 
-int
+void
 index_scan(struct index *ix, uint32_t number, struct index_scan *scan)
 {
 	scan->log = ix->log;
@@ -63,5 +62,4 @@ index_scan(struct index *ix, uint32_t number, struct index_scan *scan)
 	scan->segment = index_segment(ix, number);
 	scan->read = log_read(ix->log, index_segment(ix, number - 1).pos,
 	    on_previous, scan);
-	return (scan->read == NULL ? -1 : 0);
 }

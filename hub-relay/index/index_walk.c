@@ -18,7 +18,7 @@
  * the walk searches the older segments one by one until it finds the topic
  * again.
  */
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/index/index_impl.h"
 #include "hub-relay/index/segment.h"
 #include "hub-relay/persistence/copy_table.h"
@@ -110,25 +110,21 @@ complete(struct index_walk *w, enum bk_status status)
 	w->cb(w->arg, status, w->hits, n);
 }
 
-static int
+static void
 add_hit(struct index_walk *w, const struct index_hit *hit)
 {
-	if (BK_ARRAY_RESERVE(w->hits, w->hits_size, w->nhits + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(w->hits, w->hits_size, w->nhits + 1);
 	w->hits[w->nhits++] = *hit;
-	return (0);
 }
 
 /* Functions that find messages in the finished segments. */
 
-static int
+static void
 push_pending(struct index_walk *w, uint32_t before)
 {
-	if (BK_ARRAY_GROW(w->pending, w->npending) == -1)
-		return (-1);
+	XARRAY_GROW(w->pending, w->npending);
 	w->pending[w->npending++] =
 	    (struct pending_segment){w->reading, before};
-	return (0);
 }
 
 /*
@@ -172,10 +168,8 @@ collect_row(struct index_walk *w, struct segment_row *row)
 	w->done = w->reading;
 	w->nhits = 0;
 	while (segment_next(row))
-		if (row->hit.last >= w->from && add_hit(w, &row->hit) != 0) {
-			complete(w, BK_ENOMEM);
-			return;
-		}
+		if (row->hit.last >= w->from)
+			add_hit(w, &row->hit);
 	deliver_hits(w);
 }
 
@@ -205,8 +199,10 @@ on_scanned_record(void *arg, const struct record *r,
 
 	if (r->type != REC_MSG || r->topic != w->topic || r->id < w->from)
 		return (0);
-	if (w->nhits == 0 || pos_compare(w->hits[w->nhits - 1].pos, pos) != 0)
-		return (add_hit(w, &(struct index_hit){pos, r->id, r->id}));
+	if (w->nhits == 0 || pos_compare(w->hits[w->nhits - 1].pos, pos) != 0) {
+		add_hit(w, &(struct index_hit){pos, r->id, r->id});
+		return (0);
+	}
 	w->hits[w->nhits - 1].last = r->id;
 	return (0);
 }
@@ -230,9 +226,8 @@ on_scanned(void *arg, enum bk_status status)
 	    (w->nhits > 0 && w->hits[0].first <= w->from)) {
 		skip_through(w, w->reading);
 		deliver_hits(w);
-	} else if (push_pending(w, 0) != 0) {
-		complete(w, BK_ENOMEM);
 	} else {
+		push_pending(w, 0);
 		search_older(w);
 	}
 }
@@ -264,8 +259,7 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 		w->scan = (struct index_scan){.each = on_scanned_record,
 		    .done = on_scanned,
 		    .arg = w};
-		if (index_scan(w->ix, w->reading, &w->scan) == -1)
-			complete(w, BK_ENOMEM);
+		index_scan(w->ix, w->reading, &w->scan);
 	} else if (status != BK_OK && status != BK_ENOENTRY) {
 		complete(w, status);
 	} else if (!found && searching) {
@@ -279,9 +273,8 @@ on_record(void *arg, enum bk_status status, const struct log_entry *entry)
 	} else if (w->back == 0 || far_enough(w, row)) {
 		w->back = 0;
 		collect_row(w, &row);
-	} else if (push_pending(w, row.before) != 0) {
-		complete(w, BK_ENOMEM);
 	} else {
+		push_pending(w, row.before);
 		step_back(w, row.before);
 		advance(w);
 	}
@@ -310,8 +303,6 @@ read_next(struct index_walk *w)
 		}
 		w->reading = number;
 		w->read = log_read(w->ix->log, pos, on_record, w);
-		if (w->read == NULL)
-			complete(w, BK_ENOMEM);
 		return (true);
 	}
 	return (false);
@@ -334,10 +325,7 @@ collect_open(struct index_walk *w)
 		    item->first + item->more};
 		if (hit.last < w->from)
 			break;
-		if (add_hit(w, &hit) != 0) {
-			complete(w, BK_ENOMEM);
-			return;
-		}
+		add_hit(w, &hit);
 	}
 	for (size_t i = 0; i < w->nhits / 2; i++) {
 		hit = w->hits[i];
@@ -400,10 +388,8 @@ index_walks_run(void *arg)
 struct index_walk *
 index_walk_new(struct index *ix, uint32_t topic, uint64_t from)
 {
-	struct index_walk *w = calloc(1, sizeof(*w));
+	struct index_walk *w = xcalloc(1, sizeof(*w));
 
-	if (w == NULL)
-		return (NULL);
 	w->ix = ix;
 	w->topic = topic;
 	w->from = from;

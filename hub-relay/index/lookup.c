@@ -35,8 +35,7 @@ lookup_start(struct lookup *l, uint64_t id)
 	lookup_fini(l);
 	l->id = id;
 	l->reader.left = 0;
-	if ((l->walk = index_walk_new(l->index, l->topic, id)) == NULL)
-		return (-1);
+	l->walk = index_walk_new(l->index, l->topic, id);
 	index_walk_next(l->walk, on_hits, l);
 	return (0);
 }

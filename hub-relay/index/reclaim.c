@@ -13,7 +13,7 @@
  */
 #include "hub-relay/index/reclaim_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -81,14 +81,11 @@ replace_in_node(void *arg, struct bk_shard *s)
 	return (true);
 }
 
-static enum bk_status
+static void
 add_obsolete(struct reclaim *r, int64_t ledger_id)
 {
-	if (BK_ARRAY_RESERVE(r->obsolete, r->obsolete_size, r->nobsolete + 1) ==
-	    -1)
-		return (BK_ENOMEM);
+	XARRAY_RESERVE(r->obsolete, r->obsolete_size, r->nobsolete + 1);
 	r->obsolete[r->nobsolete++] = ledger_id;
-	return (BK_OK);
 }
 
 /* Functions that choose the ledgers to copy. */
@@ -183,14 +180,14 @@ delete_unneeded(struct reclaim *r)
 
 	assert(
 	    r->nobsolete == 0 && r->survey.n <= claim_at(r->claim)->nledgers);
-	for (size_t i = 0; i < r->survey.n && status == BK_OK; i++) {
+	for (size_t i = 0; i < r->survey.n; i++) {
 		struct usage *u = &r->survey.ledgers[i];
 
 		u->deleted = is_surveyed(&r->survey, &g[i]) && u->nlive == 0;
 		if (u->deleted)
-			status = add_obsolete(r, g[i].ledger_id);
+			add_obsolete(r, g[i].ledger_id);
 	}
-	if (status == BK_OK && r->nobsolete > 0)
+	if (r->nobsolete > 0)
 		status = claim_update(r->claim, replace_in_node, r);
 	if (status != BK_OK) {
 		r->nobsolete = 0;
@@ -222,11 +219,9 @@ compact(struct reclaim *r, const struct run *run)
 	    .last = g[run->n - 1].last,
 	    .ledger_id = -1,
 	    .copy = true};
-	for (size_t i = 0; i < run->n && status == BK_OK; i++)
-		status = add_obsolete(r, g[i].ledger_id);
-	if (status == BK_OK)
-		status = copy_entries(r, &positions, run->messages,
-		    &r->copy.ledger_id);
+	for (size_t i = 0; i < run->n; i++)
+		add_obsolete(r, g[i].ledger_id);
+	status = copy_entries(r, &positions, run->messages, &r->copy.ledger_id);
 	if (status == BK_OK) {
 		status = claim_update(r->claim, replace_in_node, r);
 		/* Only these errors leave the shard's metadata unchanged. */
@@ -296,10 +291,8 @@ struct reclaim *
 reclaim_new(struct bk_client *c, struct claim *claim, struct log *log,
     struct index *ix, reclaim_needed_fn *needed, void *arg)
 {
-	struct reclaim *r = calloc(1, sizeof(*r));
+	struct reclaim *r = xcalloc(1, sizeof(*r));
 
-	if (r == NULL)
-		return (NULL);
 	r->client = c;
 	r->claim = claim;
 	r->log = log;

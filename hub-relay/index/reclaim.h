@@ -56,7 +56,7 @@ struct reclaim_result {
 typedef struct bk_id_range reclaim_needed_fn(void *arg, uint32_t topic,
     uint64_t id);
 
-/* Create the reclamation state of a shard. Return NULL when out of memory. */
+/* Create the reclamation state of a shard. */
 struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
     struct log *log, struct index *ix, reclaim_needed_fn *needed, void *arg);
 /* Cancel any running pass and free r, which may be NULL. Call this before
@@ -64,8 +64,7 @@ struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
 void reclaim_free(struct reclaim *r);
 /* Start a pass that frees log space. It examines a bounded number of index
  * segments and writes at most one new ledger. Ledgers numbered `ledger` or
- * higher are left alone. done() is called from the event loop, or at once
- * when out of memory. Only one pass may run at a time. A failed pass loses no message. */
+ * higher are left alone. done() is called from the event loop. Only one pass may run at a time. A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
 /* Also keep the records of all messages in `delays`, including those that have ended.

@@ -6,6 +6,7 @@
  */
 #include "hub-relay/index/reclaim_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/persistence/ledger.h"
 
 #include <assert.h>
@@ -54,25 +55,23 @@ count_listed(const struct reclaim *r, struct segment_row row, uint32_t *kept)
 	return (*kept > 0);
 }
 
-static int
+static void
 put_row(const struct reclaim *r, const struct segment *s,
     struct segment_row row, struct segment_writer *w)
 {
 	uint32_t kept, back = row.before != 0 ? s->number - row.before : 0;
 
 	if (!count_listed(r, row, &kept))
-		return (0);
-	if (segment_put_topic(w, row.topic, back, kept) != 0)
-		return (-1);
+		return;
+	segment_put_topic(w, row.topic, back, kept);
 	while (segment_next(&row))
-		if (stays_listed(r, &row) && segment_put_hit(w, &row.hit) != 0)
-			return (-1);
-	return (0);
+		if (stays_listed(r, &row))
+			segment_put_hit(w, &row.hit);
 }
 
 /* Append a copy of a REC_INDEX that lists only the messages that are still
  * needed. */
-static int
+static void
 filter_index(const struct reclaim *r, const struct record *rec,
     struct bk_buf *out)
 {
@@ -82,10 +81,9 @@ filter_index(const struct reclaim *r, const struct record *rec,
 	struct segment_row row;
 	struct bk_buf body = {0};
 	uint32_t n;
-	int rc;
 
 	if (segment_open(rec->body, &s) != BK_OK)
-		return (0);
+		return;
 	left = s;
 	left.ntopics = 0;
 	for (uint32_t i = 0; i < s.ntopics; i++)
@@ -93,15 +91,13 @@ filter_index(const struct reclaim *r, const struct record *rec,
 		    segment_row_at(&s, i, &row) && count_listed(r, row, &n);
 	left.bytes = (uint32_t)((uint64_t)s.bytes * left.ntopics /
 	    (s.ntopics > 0 ? s.ntopics : 1));
-	rc = segment_begin(&w, &left, &body);
-	for (uint32_t i = 0; i < s.ntopics && rc == 0; i++)
+	segment_begin(&w, &left, &body);
+	for (uint32_t i = 0; i < s.ntopics; i++)
 		if (segment_row_at(&s, i, &row))
-			rc = put_row(r, &s, row, &w);
+			put_row(r, &s, row, &w);
 	kept.body = bk_buf_content(&body);
-	if (rc == 0)
-		rc = record_put(&kept, out);
+	record_put(&kept, out);
 	bk_buf_fini(&body);
-	return (rc);
 }
 
 static bool
@@ -115,32 +111,30 @@ is_needed_message(const struct reclaim *r, const struct record *rec)
 	return (rec->type == REC_MSG && is_live(r, rec->topic, &hit));
 }
 
-static int
+static void
 filter_entry(const struct reclaim *r, const struct log_entry *entry,
     struct bk_buf *out)
 {
 	struct entry_reader e;
 	struct record rec;
 	uint32_t n = 0;
-	int rc = 0;
 
-	if (entry_open(&e, entry->payload) != BK_OK)
-		return (
-		    bk_buf_put(out, entry->payload.data, entry->payload.len));
-	if (bk_buf_reserve(out, ENTRY_HEAD) == NULL)
-		return (-1);
+	if (entry_open(&e, entry->payload) != BK_OK) {
+		xbuf_put(out, entry->payload.data, entry->payload.len);
+		return;
+	}
+	(void)xbuf_reserve(out, ENTRY_HEAD);
 	bk_buf_commit(out, ENTRY_HEAD);
-	while (rc == 0 && entry_next(&e, &rec) == BK_OK) {
+	while (entry_next(&e, &rec) == BK_OK) {
 		if (rec.type == REC_INDEX)
-			rc = filter_index(r, &rec, out);
-		else if (is_needed_message(r, &rec))
-			rc = record_put(&rec, out);
-		else
+			filter_index(r, &rec, out);
+		else if (is_needed_message(r, &rec)) {
+			record_put(&rec, out);
+		} else
 			continue;
 		n++;
 	}
 	entry_head(bk_buf_head(out), n, e.epoch);
-	return (rc);
 }
 
 /* Functions that read the old entries and write them to the new ledger. */
@@ -178,13 +172,11 @@ on_read(void *arg, enum bk_status status, const struct log_entry *entry)
 		/* The entry was already reclaimed, so write an empty entry in
 		 * its place. */
 		status = BK_OK;
-	else if (status == LOG_LOST)
-		status = bk_buf_put(&at->out, "", COPY_LOST_SIZE) == 0 ?
-		    BK_OK :
-		    BK_ENOMEM;
-	else if (status == BK_OK &&
-	    filter_entry(c->reclaim, entry, &at->out) != 0)
-		status = BK_ENOMEM;
+	else if (status == LOG_LOST) {
+		xbuf_put(&at->out, "", COPY_LOST_SIZE);
+		status = BK_OK;
+	} else if (status == BK_OK)
+		filter_entry(c->reclaim, entry, &at->out);
 	on_progress(c, status);
 }
 
@@ -236,8 +228,6 @@ write_entries(struct copier *c, const struct copy_table *positions)
 			at->copier = c;
 			at->read = log_read(c->reclaim->log,
 			    positions->positions[read], on_read, at);
-			if (at->read == NULL)
-				return (BK_ENOMEM);
 		}
 		at = &c->ring[i % READ_AHEAD];
 		while (status == BK_OK && at->read != NULL)

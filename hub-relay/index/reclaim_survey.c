@@ -13,7 +13,7 @@
  */
 #include "hub-relay/index/reclaim_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/persistence/ledger.h"
 
 #include <assert.h>
@@ -35,17 +35,14 @@ survey_fini(struct survey *s)
 	memset(s, 0, sizeof(*s));
 }
 
-static int
+static void
 add_live_pos(struct survey *s, struct bk_shard_position pos)
 {
 	if (s->live.n > 0 &&
 	    pos_compare(s->live.positions[s->live.n - 1], pos) == 0)
-		return (0);
-	if (BK_ARRAY_RESERVE(s->live.positions, s->live_size, s->live.n + 1) ==
-	    -1)
-		return (-1);
+		return;
+	XARRAY_RESERVE(s->live.positions, s->live_size, s->live.n + 1);
 	s->live.positions[s->live.n++] = pos;
-	return (0);
 }
 
 static int
@@ -70,21 +67,17 @@ sort_positions(struct copy_table *t)
 	t->n = kept + 1;
 }
 
-/*
- * Add an element to s->ledgers for each ledger that the shard has gained since
- * the search began. Return 0, or -1 when out of memory.
- */
-static int
+/* Add an element to s->ledgers for each ledger that the shard has gained since the
+ * search began. */
+static void
 cover_ledgers(struct reclaim *r)
 {
 	size_t n = claim_at(r->claim)->nledgers;
 	struct survey *s = &r->survey;
 
-	if (BK_ARRAY_RESERVE(s->ledgers, s->size, n) == -1)
-		return (-1);
+	XARRAY_RESERVE(s->ledgers, s->size, n);
 	while (s->n < n)
 		s->ledgers[s->n++] = (struct usage){0};
-	return (0);
 }
 
 static uint64_t
@@ -109,9 +102,9 @@ count_live(struct reclaim *r, struct bk_shard_position pos, uint64_t n,
 	const struct bk_shard_ledger *g = bk_shard_find(node, pos.ledger);
 	struct survey *s = &r->survey;
 
-	if (cover_ledgers(r) != 0 || add_live_pos(s, pos) != 0) {
-		s->status = BK_ENOMEM;
-	} else if (g != NULL) {
+	cover_ledgers(r);
+	add_live_pos(s, pos);
+	if (g != NULL) {
 		s->ledgers[g - node->ledgers].messages += n;
 		s->ledgers[g - node->ledgers].live += bytes;
 	}
@@ -262,8 +255,7 @@ examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
 		return (hit->pos.ledger >= r->survey.below);
 	/* A replay removes the hits of deleted ledgers, which would hide the topic's
 	 * older messages. The entry therefore stays, even if it becomes empty. */
-	if (add_live_pos(&r->survey, hit->pos) != 0)
-		r->survey.status = BK_ENOMEM;
+	add_live_pos(&r->survey, hit->pos);
 	return (true);
 }
 
@@ -283,8 +275,9 @@ end_search(struct reclaim *r)
 	index_prune(r->index, examine_open_hit, r);
 	if (r->delays != NULL)
 		count_delayed(r, r->delays);
-	if (s->status != BK_OK || cover_ledgers(r) != 0)
+	if (s->status != BK_OK)
 		return (BK_ENOMEM);
+	cover_ledgers(r);
 	sort_positions(&s->live);
 	assign_positions(r);
 	return (BK_OK);
@@ -308,8 +301,8 @@ finish_segment(struct reclaim *r, bool needed)
 		s->nlive += needed;
 	if (!needed)
 		index_reclaimed(r->index, s->next);
-	else if (add_live_pos(s, segment.pos) != 0)
-		s->status = BK_ENOMEM;
+	else
+		add_live_pos(s, segment.pos);
 }
 
 /* Collect the log positions of a segment's messages that are still needed. The
@@ -369,8 +362,7 @@ scan_segment(struct reclaim *r)
 	enum bk_status status;
 
 	s->scan_found_live = false;
-	if (index_scan(r->index, s->next, &scan) != 0)
-		return (BK_ENOMEM);
+	index_scan(r->index, s->next, &scan);
 	status = bk_event_wait(r->client->env, &s->scanned, BK_FOREVER);
 	log_read_cancel(scan.read);
 	if (status == BK_OK)

@@ -2,6 +2,7 @@
 #include "hub-relay/index/segment.h"
 
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #define VERSION 1
 #define HEAD 28
@@ -101,15 +102,13 @@ segment_next(struct segment_row *row)
 
 /* Encoding. */
 
-int
+void
 segment_begin(struct segment_writer *w, const struct segment *s,
     struct bk_buf *out)
 {
 	size_t len = HEAD + (size_t)s->ntopics * SLOT;
-	uint8_t *p = bk_buf_reserve(out, len);
+	uint8_t *p = xbuf_reserve(out, len);
 
-	if (p == NULL)
-		return (-1);
 	*w = (struct segment_writer){.out = out,
 	    .start = bk_buf_len(out),
 	    .low = s->low,
@@ -122,10 +121,9 @@ segment_begin(struct segment_writer *w, const struct segment *s,
 	bk_be32_put(p + 20, s->bytes);
 	bk_be32_put(p + 24, s->ntopics);
 	bk_buf_commit(out, len);
-	return (0);
 }
 
-int
+void
 segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
     uint32_t nhits)
 {
@@ -136,12 +134,11 @@ segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
 	bk_be32_put(slot, topic);
 	bk_be32_put(slot + 4, (uint32_t)(bk_buf_len(w->out) - rows));
 	w->last = (struct index_hit){.pos = {w->low, 0}};
-	return (bk_buf_put_varint(w->out, back) == 0 ?
-		bk_buf_put_varint(w->out, nhits) :
-		-1);
+	xbuf_put_varint(w->out, back);
+	xbuf_put_varint(w->out, nhits);
 }
 
-int
+void
 segment_put_hit(struct segment_writer *w, const struct index_hit *hit)
 {
 	const struct index_hit *last = &w->last;
@@ -154,5 +151,5 @@ segment_put_hit(struct segment_writer *w, const struct index_hit *hit)
 	p += bk_varint_put(p, hit->first - last->last);
 	p += bk_varint_put(p, hit->last - hit->first);
 	w->last = *hit;
-	return (bk_buf_put(w->out, bytes, (size_t)(p - bytes)));
+	xbuf_put(w->out, bytes, (size_t)(p - bytes));
 }

@@ -65,8 +65,7 @@ bool segment_next(struct segment_row *row);
 
 /* An encoder that appends a REC_INDEX body to `out`. The caller adds topics in
  * ascending order. After each topic it adds the entries that hold the topic's
- * messages, in log order. It must not change `out` in between. The functions
- * return 0, or -1 when out of memory. */
+ * messages, in log order. It must not change `out` in between. */
 struct segment_writer {
 	struct bk_buf *out;
 	size_t start; /* offset of the body in `out` */
@@ -74,10 +73,10 @@ struct segment_writer {
 	uint32_t ntopics, i;
 	struct index_hit last;
 };
-int segment_begin(struct segment_writer *w, const struct segment *s,
+void segment_begin(struct segment_writer *w, const struct segment *s,
     struct bk_buf *out);
-int segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
+void segment_put_topic(struct segment_writer *w, uint32_t topic, uint32_t back,
     uint32_t nhits);
-int segment_put_hit(struct segment_writer *w, const struct index_hit *hit);
+void segment_put_hit(struct segment_writer *w, const struct index_hit *hit);
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include "hub-relay/network/handover_queue.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/conn/client_impl.h"
 #include "hub-relay/network/request.h"
 #include "hub-relay/ownership/ownership.h"
@@ -95,19 +96,13 @@ on_timeout(void *arg)
 struct handover_queue *
 handover_new(struct hub *hub)
 {
-	struct handover_queue *m = calloc(1, sizeof(*m));
+	struct handover_queue *m = xcalloc(1, sizeof(*m));
 	uint32_t i;
 
-	if (m == NULL)
-		return (NULL);
 	m->hub = hub;
 	TAILQ_INIT(&m->all);
-	m->shards = calloc(hub->region.nshards, sizeof(*m->shards));
-	m->timer = bk_timer_new(hub->runtime->loop, on_timeout, m);
-	if (m->shards == NULL || m->timer == NULL) {
-		handover_free(m);
-		return (NULL);
-	}
+	m->shards = xcalloc(hub->region.nshards, sizeof(*m->shards));
+	m->timer = xnonnull(bk_timer_new(hub->runtime->loop, on_timeout, m));
 	for (i = 0; i < hub->region.nshards; i++)
 		TAILQ_INIT(&m->shards[i]);
 	return (m);
@@ -152,7 +147,7 @@ handover_enqueue(struct handover_queue *m, uint32_t shard, struct client *c,
 	bool wants_response = !bk_hub_types[r->type].is_silent;
 	struct queued_request *h = m->bytes + frame.len > QUEUED_MAX ?
 	    NULL :
-	    malloc(sizeof(*h) + frame.len);
+	    xmalloc(sizeof(*h) + frame.len);
 
 	if (h == NULL) {
 		if (wants_response)

@@ -12,7 +12,7 @@
 
 struct handover_queue;
 
-/* Create an empty queue. Return NULL when out of memory. */
+/* Create an empty queue. */
 struct handover_queue *handover_new(struct hub *hub);
 void handover_free(struct handover_queue *m);
 

@@ -8,6 +8,8 @@
  */
 #include "hub-relay/ownership/bookie_probe.h"
 
+#include "base/xalloc.h"
+
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 #include <string.h>
@@ -172,8 +174,9 @@ find_target(struct bookie_probe *p, const char *id)
 	LIST_FOREACH(t, &p->targets, link)
 		if (t->peer == peer)
 			return (t);
-	if (peer == NULL || (t = calloc(1, sizeof(*t) + size)) == NULL)
+	if (peer == NULL)
 		return (NULL);
+	t = xcalloc(1, sizeof(*t) + size);
 	t->probe = p;
 	t->peer = peer;
 	t->silence = SILENT_TICKS;
@@ -208,10 +211,8 @@ struct bookie_probe *
 bookie_probe_new(const struct bk_client *client,
     const struct bk_registry *registry, bookie_probe_cb *reached, void *arg)
 {
-	struct bookie_probe *p = calloc(1, sizeof(*p));
+	struct bookie_probe *p = xcalloc(1, sizeof(*p));
 
-	if (p == NULL)
-		return (NULL);
 	p->client = client;
 	p->registry = registry;
 	p->reached = reached;

@@ -19,7 +19,7 @@ typedef void bookie_probe_cb(void *arg, unsigned outage);
 /* What the hub's own writes have shown since the last tick. */
 enum write_activity { WRITES_NONE, WRITES_STORED, WRITES_FAILING };
 
-/* Start probing. Return NULL when out of memory. */
+/* Start probing. */
 struct bookie_probe *bookie_probe_new(const struct bk_client *client,
     const struct bk_registry *registry, bookie_probe_cb *reached, void *arg);
 /* `p` may be NULL. */

@@ -3,6 +3,7 @@
  */
 #include "hub-relay/ownership/ownership_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/persistence/cache.h"
 #include "hub-relay/persistence/log.h"
 
@@ -76,36 +77,33 @@ version(const struct ownership *o)
 	return (sum);
 }
 
-static int
+static void
 put_hubs(const struct ownership *o, bool outside, struct bk_buf *hubs)
 {
 	size_t i;
-	int r = 0;
 
-	for (i = 0; i < bk_hub_list_count(o->list) && r == 0; i++) {
+	for (i = 0; i < bk_hub_list_count(o->list); i++) {
 		const struct bk_hub_info *h = bk_hub_list_at(o->list, i);
 
-		if (outside && h->outside[0] != '\0')
-			r = bk_buf_printf(hubs, "tcp://%s\n", h->outside);
-		else if (h->tcp[0] != '\0')
-			r = bk_buf_printf(hubs, "tcp://%s\n", h->tcp);
-		else
-			r = bk_buf_printf(hubs, "unix:%s\n", h->unix_path);
+		if (outside && h->outside[0] != '\0') {
+			xbuf_printf(hubs, "tcp://%s\n", h->outside);
+		} else if (h->tcp[0] != '\0') {
+			xbuf_printf(hubs, "tcp://%s\n", h->tcp);
+		} else {
+			xbuf_printf(hubs, "unix:%s\n", h->unix_path);
+		}
 	}
-	return (r);
 }
 
-static int
+static void
 put_blocked(const struct ownership *o, struct bk_buf *ids)
 {
 	for (size_t i = 0; i < bk_hub_list_count(o->list); i++) {
 		const char *id = bk_hub_list_at(o->list, i)->id;
 
-		if (peers_is_blocked(o->peers, id) &&
-		    bk_buf_printf(ids, "%s\n", id) == -1)
-			return (-1);
+		if (peers_is_blocked(o->peers, id))
+			xbuf_printf(ids, "%s\n", id);
 	}
-	return (0);
 }
 
 /* Return a hub's index in the list of hubs, or NOBODY. */
@@ -138,15 +136,13 @@ owner_index(const struct slot *s)
 	return (hub_index(s->ownership, s->owner));
 }
 
-static int
+static void
 put_owners(const struct ownership *o, struct bk_buf *owners)
 {
 	uint32_t i;
 
 	for (i = 0; i < o->hub->region.nshards; i++)
-		if (bk_buf_put_u16(owners, owner_index(&o->slots[i])) == -1)
-			return (-1);
-	return (0);
+		xbuf_put_u16(owners, owner_index(&o->slots[i]));
 }
 
 static int64_t
@@ -158,7 +154,7 @@ idle_time(const struct slot *s, int64_t shared)
 }
 
 /* Encode bk_hub_owners.idle, which stays empty without slow transfers. */
-static int
+static void
 put_idle_times(const struct ownership *o, struct bk_buf *times)
 {
 	int64_t shared =
@@ -176,12 +172,10 @@ put_idle_times(const struct ownership *o, struct bk_buf *times)
 			BK_HUB_IDLE_NONE);
 
 		has_progress |= byte != BK_HUB_IDLE_NONE;
-		if (bk_buf_put(times, &byte, 1) == -1)
-			return (-1);
+		xbuf_put(times, &byte, 1);
 	}
 	if (!has_progress)
 		bk_buf_consume(times, SIZE_MAX);
-	return (0);
 }
 
 int
@@ -194,26 +188,28 @@ ownership_map(struct ownership *o, bool outside, struct bk_buf *result)
 
 	bk_buf_init(&owners);
 	bk_buf_init(&hubs);
-	if (put_owners(o, &owners) == 0 && put_hubs(o, outside, &hubs) == 0 &&
-	    put_blocked(o, &blocked) == 0 &&
-	    (outside || put_idle_times(o, &idle) == 0))
-		r = bk_hub_owners_put(
-		    &(struct bk_hub_owners){
-			.region = bk_text_bytes(region->name),
-			.key = {region->key, sizeof(region->key)},
-			.nshards = region->nshards,
-			.version = version(o),
-			.self = self == NOBODY ? 0 : self + 1U,
-			.features = BK_HUB_FEATURES,
-			.owners = bk_buf_content(&owners),
-			.hubs = bk_buf_content(&hubs),
-			.idle = bk_buf_content(&idle),
-			.bookie_outage = ownership_bookie_outage(o),
-			.blocked = bk_buf_content(&blocked),
-			.is_stale = o->store_silence >= CUT_OFF_TICKS,
-			.restore_id = region->restore_id,
-		    },
-		    result);
+	put_owners(o, &owners);
+	put_hubs(o, outside, &hubs);
+	put_blocked(o, &blocked);
+	if (!outside)
+		put_idle_times(o, &idle);
+	r = bk_hub_owners_put(
+	    &(struct bk_hub_owners){
+		.region = bk_text_bytes(region->name),
+		.key = {region->key, sizeof(region->key)},
+		.nshards = region->nshards,
+		.version = version(o),
+		.self = self == NOBODY ? 0 : self + 1U,
+		.features = BK_HUB_FEATURES,
+		.owners = bk_buf_content(&owners),
+		.hubs = bk_buf_content(&hubs),
+		.idle = bk_buf_content(&idle),
+		.bookie_outage = ownership_bookie_outage(o),
+		.blocked = bk_buf_content(&blocked),
+		.is_stale = o->store_silence >= CUT_OFF_TICKS,
+		.restore_id = region->restore_id,
+	    },
+	    result);
 	bk_buf_fini(&owners);
 	bk_buf_fini(&hubs);
 	bk_buf_fini(&idle);

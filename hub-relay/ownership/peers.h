@@ -43,8 +43,7 @@ enum peer_state {
 	PEER_DEAD,
 };
 
-/* Create an empty set of peers. events is copied. Return NULL when out of
- * memory. */
+/* Create an empty set of peers. events is copied. */
 struct peers *peers_new(const struct hub *hub, const char *self_id,
     const struct peers_events *events, void *arg);
 void peers_free(struct peers *p);

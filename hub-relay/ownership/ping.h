@@ -31,7 +31,7 @@ struct ping {
 	bool has_node; /* the node may exist */
 };
 
-/* Start the ping, unless it has started. When out of memory, do nothing. */
+/* Start the ping, unless it has started. */
 void ping_start(struct ping *p);
 /* End the ping and forget its result, without a callback. */
 void ping_stop(struct ping *p);

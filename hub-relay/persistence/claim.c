@@ -13,6 +13,7 @@
 #include "hub-relay/persistence/claim.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "meta/store/node.h"
 
 #include <assert.h>
@@ -185,8 +186,7 @@ write_change(struct claim *c, const struct change *ch)
 
 	if (c->fenced)
 		return (BK_EFENCED);
-	if (bk_shard_copy(&c->at, &next) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_shard_copy(&c->at, &next));
 	if (ch->cb != NULL && ch->change(ch->arg, &next)) {
 		assert(next.epoch == c->at.epoch);
 		return (write_node(c, &next));
@@ -267,15 +267,12 @@ enum bk_status
 claim_take(const struct bk_tree *t, uint32_t shard, const struct bk_shard *at,
     int32_t version, const char *hub_id, struct claim **claim)
 {
-	struct claim *c = calloc(1, sizeof(*c));
+	struct claim *c = xcalloc(1, sizeof(*c));
 	enum bk_status status;
 	struct bk_shard next;
 
 	*claim = NULL;
-	if (c == NULL || bk_shard_copy(at, &next) != 0) {
-		free(c);
-		return (BK_ENOMEM);
-	}
+	xcheck(bk_shard_copy(at, &next));
 	c->tree = t;
 	c->shard = shard;
 	c->version = version;
@@ -337,10 +334,10 @@ claim_set_term_start(struct claim *c, struct bk_shard_position before)
 static void
 queue_change(struct claim *c, struct change change)
 {
-	struct change *ch = malloc(sizeof(*ch));
+	struct change *ch = xmalloc(sizeof(*ch));
 
 	assert(c->released == NULL);
-	if (ch == NULL || start_writer(c) != BK_OK) {
+	if (start_writer(c) != BK_OK) {
 		free(ch);
 		change.cb(change.cb_arg, BK_ENOMEM);
 		return;

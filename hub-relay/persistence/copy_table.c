@@ -5,6 +5,7 @@
 #include "hub-relay/persistence/copy_table.h"
 
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -30,10 +31,8 @@ int
 copy_table_encode(const struct copy_table *t, struct bk_buf *out)
 {
 	size_t len = 8 + 8 * t->n;
-	uint8_t *p = bk_buf_reserve(out, len);
+	uint8_t *p = xbuf_reserve(out, len);
 
-	if (p == NULL)
-		return (-1);
 	bk_be32_put(p, VERSION << 24);
 	bk_be32_put(p + 4, (uint32_t)t->n);
 	for (size_t i = 0; i < t->n; i++) {
@@ -75,9 +74,7 @@ copy_table_decode(struct bk_bytes entry, struct copy_table *t)
 		return (BK_ENEWER);
 	if (t->n > COPY_ENTRIES_MAX || bk_cursor_left(&c) != 8 * t->n)
 		return (BK_EBADMETA);
-	t->positions = reallocarray(NULL, t->n + 1, sizeof(*t->positions));
-	if (t->positions == NULL)
-		return (BK_ENOMEM);
+	t->positions = xreallocarray(NULL, t->n + 1, sizeof(*t->positions));
 	if ((status = decode_positions(&c, t)) != BK_OK)
 		copy_table_fini(t);
 	return (status);

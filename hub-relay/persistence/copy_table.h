@@ -28,7 +28,7 @@ struct copy_table {
 };
 void copy_table_fini(struct copy_table *t);
 
-/* Append the encoded table to out. Return 0, or -1 when out of memory. */
+/* Append the encoded table to out. */
 int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
 /* Decode a table. Return BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. The caller
  * must call copy_table_fini() only after BK_OK. */

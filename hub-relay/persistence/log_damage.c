@@ -1,6 +1,7 @@
 /* log_damage.c - classifies and describes failed reads of a shard's log. */
 #include "hub-relay/persistence/log_impl.h"
 
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 
 #include <inttypes.h>
@@ -16,10 +17,7 @@ log_lost_through(const struct bk_reader *reader, int64_t entry)
 	if (entry > bk_reader_lac(reader) &&
 	    bk_ledger_meta_custom(m, BK_LOST_END_KEY) != NULL)
 		return (UINT32_MAX);
-	/* Ignore an allocation failure. The entry is then not recognized as
-	 * lost, so the read fails with an ordinary error and is retried
-	 * later. */
-	(void)bk_lost_read(m, &lost);
+	xcheck(bk_lost_read(m, &lost));
 	if (bk_runs_contain(&lost, entry))
 		last = bk_runs_skip(&lost, entry) - 1;
 	bk_runs_fini(&lost);

@@ -10,6 +10,7 @@
 #include "hub-relay/persistence/log_impl.h"
 
 #include "base/array.h"
+#include "base/xalloc.h"
 #include "env/log_ratelimit.h"
 #include "hub-relay/persistence/ledger.h"
 
@@ -131,9 +132,7 @@ append_to_node(void *arg, struct bk_shard *s)
 	struct log_ledger *g = arg;
 	struct bk_shard_ledger *grown;
 
-	grown = reallocarray(s->ledgers, s->nledgers + 1, sizeof(*grown));
-	if (grown == NULL)
-		return (false);
+	grown = xreallocarray(s->ledgers, s->nledgers + 1, sizeof(*grown));
 	s->ledgers = grown;
 	g->number = s->next++;
 	grown[s->nledgers++] = (struct bk_shard_ledger){.first = g->number,
@@ -196,13 +195,9 @@ create_queued(struct log_load *load)
 static void
 create(struct log *l)
 {
-	struct log_ledger *g = calloc(1, sizeof(*g));
+	struct log_ledger *g = xcalloc(1, sizeof(*g));
 
 	assert(l->next == NULL);
-	if (g == NULL) {
-		log_fail(l, BK_ENOMEM);
-		return;
-	}
 	g->log = l;
 	g->client = is_rolling(l) ? l->roll_client : l->client;
 	l->next = g;

@@ -8,6 +8,7 @@
  */
 #include "hub-relay/persistence/log_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/persistence/copy_table.h"
 #include "hub-relay/persistence/record.h"
 
@@ -125,8 +126,8 @@ call_back(struct log_read *r)
 
 	if (status != BK_OK && status != BK_ENOENTRY && status != LOG_LOST)
 		log_set_error(r->log, r->ledger_id, status);
-	if (k != NULL && !r->as_stored && !cached_unpack(k))
-		status = BK_ENOMEM;
+	if (k != NULL && !r->as_stored)
+		cached_unpack(k);
 	free(r);
 	cb(arg, status, k != NULL ? &k->entry : &missing);
 	cached_unref(k);
@@ -250,18 +251,13 @@ static struct cached_entry *
 cache_payload(struct source *s, struct bk_shard_position pos,
     struct bk_bytes payload)
 {
-	uint8_t *data = malloc(MAX(payload.len, 1));
+	uint8_t *data = xmalloc(MAX(payload.len, 1));
 	struct cached_entry *k;
 
-	if (data == NULL)
-		return (NULL);
 	s->log->read_at = bk_now(log_env(s->log));
 	if (payload.len > 0)
 		memcpy(data, payload.data, payload.len);
-	if ((k = cached_new(s->log->cache_key, data, payload.len)) == NULL) {
-		free(data);
-		return (NULL);
-	}
+	k = cached_new(s->log->cache_key, data, payload.len);
 	k->entry.pos = pos;
 	cache_add(s->log->cache, k);
 	return (k);
@@ -443,10 +439,8 @@ open_source(void *arg)
 static struct source *
 source_new(struct log *l, const struct bk_shard_ledger *g)
 {
-	struct source *s = calloc(1, sizeof(*s));
+	struct source *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	if (bk_fiber_start(log_env(l), &s->opener, open_source, s) != BK_OK) {
 		free(s);
 		return (NULL);
@@ -524,11 +518,9 @@ struct log_read *
 log_read(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
     void *arg)
 {
-	struct log_read *r = calloc(1, sizeof(*r));
+	struct log_read *r = xcalloc(1, sizeof(*r));
 	struct cached_entry *k;
 
-	if (r == NULL)
-		return (NULL);
 	r->log = l;
 	r->number = ++l->nreads;
 	r->pos = pos;
@@ -547,8 +539,7 @@ log_read_stored(struct log *l, struct bk_shard_position pos, log_read_cb *cb,
 {
 	struct log_read *r = log_read(l, pos, cb, arg);
 
-	if (r != NULL)
-		r->as_stored = true;
+	r->as_stored = true;
 	return (r);
 }
 
@@ -576,8 +567,7 @@ log_fetch(struct log *l, struct bk_shard_position pos,
 	struct fetch f = {.entry = entry};
 	enum bk_status status;
 
-	if ((f.read = log_read(l, pos, on_fetched, &f)) == NULL)
-		return (BK_ENOMEM);
+	f.read = log_read(l, pos, on_fetched, &f);
 	status = bk_event_wait(log_env(l), &f.done, BK_FOREVER);
 	log_read_cancel(f.read);
 	return (status);

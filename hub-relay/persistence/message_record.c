@@ -6,6 +6,7 @@
  */
 #include "hub-relay/persistence/message_record.h"
 
+#include "base/xalloc.h"
 #include "wire/core/pb_inline.h"
 #include "wire/hedwig/hedwig_fields.h"
 
@@ -128,9 +129,7 @@ message_record_put(const struct record *r, const struct bk_hub_message *m,
 		    bk_varint_size(m->restore_id);
 	len = short_size(r->topic) + id.size + producer.size + sequence.size +
 	    stored.size + message;
-	if ((p = bk_buf_reserve(out, field_size(len) + BK_VARINT_SLACK)) ==
-	    NULL)
-		return (0);
+	p = xbuf_reserve(out, field_size(len) + BK_VARINT_SLACK);
 	prefetch_space(out);
 	out->end += field_size(len);
 	*p++ = REC_MSG;

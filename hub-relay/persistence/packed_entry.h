@@ -38,8 +38,8 @@ size_t message_run_put(const struct message_run *run, struct bk_buf *out);
 
 /* If *payload is a packed entry, point it to an unpacked copy of the same length. Set
  * *copy to the allocation that the caller must free, or to NULL. A malformed entry
- * stays packed, so that entry_open() reports it. Return false when out of memory. */
-bool entry_unpack(struct bk_bytes *payload, uint8_t **copy);
+ * stays packed, so that entry_open() reports it. */
+void entry_unpack(struct bk_bytes *payload, uint8_t **copy);
 
 /* A REC_MSG of a packed entry, together with the run that follows it. */
 struct stored_run {
@@ -58,8 +58,8 @@ struct stored_run {
  * malformed run is left for entry_next() to report. */
 bool entry_take_run(struct entry_reader *e, struct record *m,
     struct stored_run *run);
-/* Return the m->run->n messages of a run as records like those of entry_next_messages(),
- * or NULL when out of memory. They are valid until record_drop_run(). */
+/* Return the m->run->n messages of a run as records like those of
+ * entry_next_messages(). They are valid until record_drop_run(). */
 const struct record *stored_run_records(const struct record *m);
 /* Free the records that stored_run_records() built for `m`, if any. */
 void record_drop_run(const struct record *m);

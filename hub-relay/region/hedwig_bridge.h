@@ -15,7 +15,7 @@
 struct hedwig_bridge;
 struct remote;
 
-/* Create a bridge to a remote region. Return NULL when out of memory. */
+/* Create a bridge to a remote region. */
 struct hedwig_bridge *bridge_new(struct hub *hub, struct remote *remote);
 /* Free a bridge, which may be NULL. Its subscriptions in the remote region
  * remain, so that the next owners of this hub's shards can continue them. */

@@ -4,7 +4,7 @@
  */
 #include "hub-relay/region/interest.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/core/table.h"
 
 #include <assert.h>
@@ -40,15 +40,10 @@ name_of(const void *owner, uint32_t number)
 struct interest *
 interest_new(const uint8_t key[16], size_t *taken)
 {
-	struct interest *in = calloc(1, sizeof(*in));
+	struct interest *in = xcalloc(1, sizeof(*in));
 
-	if (in == NULL)
-		return (NULL);
 	in->taken = taken;
-	if (table_init(&in->table, 1, key, name_of, in) == -1) {
-		free(in);
-		return (NULL);
-	}
+	table_init(&in->table, 1, key, name_of, in);
 	return (in);
 }
 
@@ -76,7 +71,7 @@ interest_free(struct interest *in)
 	free(in);
 }
 
-int
+void
 interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 {
 	uint64_t *known = interest_find(in, topic);
@@ -85,32 +80,26 @@ interest_add(struct interest *in, struct bk_bytes topic, uint64_t sent)
 
 	if (known != NULL) {
 		*known = sent > *known ? sent : *known;
-		return (0);
+		return;
 	}
 	/* Grow the stack of free indexes along with the array, so that a
 	 * removal never has to allocate. */
-	if (in->nunused == 0 &&
-	    (BK_ARRAY_GROW(in->topics, in->n) == -1 ||
-		BK_ARRAY_GROW(in->unused, in->n) == -1))
-		return (-1);
-	if ((w = calloc(1, offsetof(struct wanted_topic, name) + topic.len)) ==
-	    NULL)
-		return (-1);
+	if (in->nunused == 0) {
+		XARRAY_GROW(in->topics, in->n);
+		XARRAY_GROW(in->unused, in->n);
+	}
+	w = xcalloc(1, offsetof(struct wanted_topic, name) + topic.len);
 	w->sent = sent;
 	w->len = (uint16_t)topic.len;
 	memcpy(w->name, topic.data, topic.len);
 	number = in->nunused > 0 ? in->unused[in->nunused - 1] : in->n;
 	in->topics[number] = w;
 	*in->taken += topic.len + OVERHEAD;
-	if (table_add(&in->table, topic, number) == -1) {
-		drop(in, number);
-		return (-1);
-	}
+	table_add(&in->table, topic, number);
 	if (in->nunused > 0)
 		in->nunused--;
 	else
 		in->n++;
-	return (0);
 }
 
 void

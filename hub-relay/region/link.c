@@ -6,6 +6,7 @@
  */
 #include "hub-relay/region/links_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/region/link_reason.h"
 
@@ -34,7 +35,7 @@ static const struct bk_conn_config config = {
 static void
 lost(struct link *k, const char *what)
 {
-	char *why = what != NULL ? strdup(what) : NULL;
+	char *why = what != NULL ? xstrdup(what) : NULL;
 
 	bk_dialer_close(&k->dialer);
 	bk_dialer_back_off(&k->dialer);
@@ -184,10 +185,9 @@ link_get(struct region_links *rl, struct bk_bytes address)
 	TAILQ_FOREACH(k, &rl->hubs, next)
 		if (bk_bytes_equal(bk_text_bytes(k->address), address))
 			return (k);
-	if ((k = calloc(1, sizeof(*k))) == NULL)
-		return (NULL);
-	k->address = strndup((const char *)address.data, address.len);
-	if (k->address == NULL || strlen(k->address) < 6) {
+	k = xcalloc(1, sizeof(*k));
+	k->address = xstrndup((const char *)address.data, address.len);
+	if (strlen(k->address) < 6) {
 		free(k->address);
 		free(k);
 		return (NULL);

@@ -10,6 +10,7 @@
  */
 #include "hub-relay/region/links_impl.h"
 
+#include "base/xalloc.h"
 #include "connect/hubs.h"
 #include "hub-relay/ownership/ownership.h"
 #include "hub-relay/region/link_reason.h"
@@ -126,7 +127,8 @@ pick_link(const struct region_links *rl)
 	return (best);
 }
 
-/* Return whether a connected hub may not know the current owners. All hubs are then asked. */
+/* Return whether a connected hub may not know the current owners. All hubs are then
+ * asked. */
 static bool
 has_stale_hub(const struct region_links *rl)
 {
@@ -424,21 +426,15 @@ region_links_find(const struct links *l, const struct remote *remote)
 	return (rl);
 }
 
-/* Create the state for a remote region. When out of memory, return NULL; the
- * next tick retries. */
+/* Create the state for a remote region. */
 static struct region_links *
 region_links_new(struct links *l, struct remote *remote)
 {
-	struct region_links *rl = calloc(1, sizeof(*rl));
+	struct region_links *rl = xcalloc(1, sizeof(*rl));
 	uint32_t i, n = l->hub->region.nshards;
 
-	if (rl == NULL || (rl->addresses = strdup(remote->addresses)) == NULL ||
-	    (rl->streams = calloc(n, sizeof(*rl->streams))) == NULL) {
-		if (rl != NULL)
-			free(rl->addresses);
-		free(rl);
-		return (NULL);
-	}
+	rl->addresses = xstrdup(remote->addresses);
+	rl->streams = xcalloc(n, sizeof(*rl->streams));
 	for (i = 0; i < n; i++)
 		rl->streams[i].rl = rl;
 	rl->links = l;
@@ -538,19 +534,14 @@ tick(void *arg)
 struct links *
 links_new(struct hub *hub)
 {
-	struct links *l = calloc(1, sizeof(*l));
+	struct links *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL)
-		return (NULL);
 	l->hub = hub;
 	l->codec.loop = hub->runtime->loop;
 	l->codec.setting = bk_hubs_compression();
 	l->next_stream_id = FIRST_STREAM_ID;
 	LIST_INIT(&l->regions);
-	if ((l->timer = bk_timer_new(hub->runtime->loop, tick, l)) == NULL) {
-		free(l);
-		return (NULL);
-	}
+	l->timer = xnonnull(bk_timer_new(hub->runtime->loop, tick, l));
 	bk_timer_set(l->timer, 0);
 	return (l);
 }
@@ -626,8 +617,7 @@ links_put_status(const struct links *l, struct bk_buf *out)
 			how = "up";
 		}
 		state.state = bk_text_bytes(how);
-		if (bk_hub_region_status_put(&state, out) == -1)
-			return (-1);
+		xcheck(bk_hub_region_status_put(&state, out));
 	}
 	return (0);
 }

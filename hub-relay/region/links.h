@@ -12,16 +12,15 @@
 
 struct links;
 
-/* Start replicating from the regions in hub->remotes, including any that are
- * added later. hub->ownership must be set. Return NULL when out of memory. */
+/* Start replicating from the regions in hub->remotes, including any that are added
+ * later. hub->ownership must be set. */
 struct links *links_new(struct hub *hub);
 /* Close all links. Call this before the shards are freed. l may be NULL. */
 void links_free(struct links *l);
 /* Resume reading from the connections that were paused because a local shard
  * was overloaded. */
 void links_resume(struct links *l);
-/* Append the response to BK_HUB_REQ_REGIONS to out. Return 0, or -1 when out of
- * memory. */
+/* Append the response to BK_HUB_REQ_REGIONS to out. */
 int links_put_status(const struct links *l, struct bk_buf *out);
 
 #endif

@@ -1,7 +1,7 @@
 /* repl_backlog.c - keeps, merges, saves and loads the spans of unconfirmed messages. */
 #include "hub-relay/region/repl_backlog.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/persistence/copy_table.h"
 
 #include <assert.h>
@@ -61,23 +61,21 @@ merge_spans(struct repl_backlog *b)
 	b->n = (size_t)(last - b->spans) + 1;
 }
 
-int
+void
 repl_backlog_add(struct repl_backlog *b, struct bk_shard_position pos,
     struct link_backlog content)
 {
 	if (b->n > 0 && pos_compare(b->spans[b->n - 1].end, pos) >= 0) {
 		extend(&b->spans[b->n - 1].content, content);
-		return (0);
+		return;
 	}
 	if (b->n >= SPANS_MAX)
 		merge_spans(b);
-	if (BK_ARRAY_RESERVE(b->spans, b->size, b->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(b->spans, b->size, b->n + 1);
 	b->spans[b->n++] = (struct backlog_span){pos, content};
-	return (0);
 }
 
-int
+void
 repl_backlog_appended(struct repl_backlog *b, struct unstored_run run)
 {
 	struct unstored_run *last =
@@ -87,15 +85,13 @@ repl_backlog_appended(struct repl_backlog *b, struct unstored_run run)
 	if (last != NULL && last->ticket + last->count == run.ticket &&
 	    last->time_ms == run.time_ms) {
 		last->count += run.count;
-		return (0);
+		return;
 	}
-	if (BK_ARRAY_RESERVE(b->runs, b->runs_size, b->nruns + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(b->runs, b->runs_size, b->nruns + 1);
 	b->runs[b->nruns++] = run;
-	return (0);
 }
 
-int
+void
 repl_backlog_stored(struct repl_backlog *b, uint64_t ticket,
     const struct log_entry *entry)
 {
@@ -112,10 +108,10 @@ repl_backlog_stored(struct repl_backlog *b, uint64_t ticket,
 		done += run->count == 0;
 	}
 	if (content.count == 0)
-		return (0);
+		return;
 	b->nruns -= done;
 	memmove(b->runs, b->runs + done, b->nruns * sizeof(*b->runs));
-	return (repl_backlog_add(b, entry->pos, content));
+	repl_backlog_add(b, entry->pos, content);
 }
 
 void
@@ -131,7 +127,7 @@ repl_backlog_trim(struct repl_backlog *b, struct bk_shard_position pos)
 	memmove(b->spans, b->spans + done, b->n * sizeof(*b->spans));
 }
 
-static int
+static void
 put_span(const struct backlog_span *span, struct bk_buf *body)
 {
 	const uint64_t numbers[] = {span->end.ledger, span->end.entry,
@@ -139,32 +135,29 @@ put_span(const struct backlog_span *span, struct bk_buf *body)
 	    (uint64_t)span->content.oldest_ms};
 
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
-		if (bk_buf_put_varint(body, numbers[i]) == -1)
-			return (-1);
-	return (0);
+		xbuf_put_varint(body, numbers[i]);
 }
 
-int
+void
 repl_backlog_save(const struct repl_backlog *b, struct bk_buf *body)
 {
 	struct backlog_span unstored = {.end = {0, 0}};
 
 	if (b->n == 0 && b->nruns == 0)
-		return (0);
-	if (bk_buf_put_varint(body, VERSION) == -1)
-		return (-1);
+		return;
+	xbuf_put_varint(body, VERSION);
 	for (size_t i = 0; i < b->n; i++)
-		if (put_span(&b->spans[i], body) == -1)
-			return (-1);
+		put_span(&b->spans[i], body);
 	for (size_t i = 0; i < b->nruns; i++)
 		extend(&unstored.content,
 		    (struct link_backlog){b->runs[i].count, 0,
 			b->runs[i].time_ms});
-	return (b->nruns > 0 ? put_span(&unstored, body) : 0);
+	if (b->nruns > 0)
+		put_span(&unstored, body);
 }
 
 /* The spans serve only for monitoring, so whatever cannot be decoded is ignored. */
-int
+void
 repl_backlog_load(struct repl_backlog *b, struct bk_bytes body,
     struct bk_shard_position pos)
 {
@@ -173,7 +166,7 @@ repl_backlog_load(struct repl_backlog *b, struct bk_bytes body,
 
 	bk_cursor_init(&c, body.data, body.len);
 	if (bk_cursor_varint(&c) != VERSION)
-		return (0);
+		return;
 	b->n = 0;
 	while (bk_cursor_left(&c) > 0) {
 		span.end.ledger = (uint32_t)bk_cursor_varint(&c);
@@ -184,9 +177,7 @@ repl_backlog_load(struct repl_backlog *b, struct bk_bytes body,
 		    (int64_t)(bk_cursor_varint(&c) & INT64_MAX);
 		if (c.failed)
 			break;
-		if (repl_backlog_add(b, span.end.ledger != 0 ? span.end : pos,
-			span.content) == -1)
-			return (-1);
+		repl_backlog_add(b, span.end.ledger != 0 ? span.end : pos,
+		    span.content);
 	}
-	return (0);
 }

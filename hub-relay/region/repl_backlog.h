@@ -33,17 +33,15 @@ struct repl_backlog {
 
 void repl_backlog_fini(struct repl_backlog *b);
 
-/* The functions that return an int return 0, or -1 when out of memory. */
-
 /* Record messages that were appended to the log, but are not stored yet. */
-int repl_backlog_appended(struct repl_backlog *b, struct unstored_run run);
+void repl_backlog_appended(struct repl_backlog *b, struct unstored_run run);
 /* Record that the log has stored `entry`, whose last record has the sequence number
  * `ticket`. Move the messages up to that record from `runs` to the entry's span. */
-int repl_backlog_stored(struct repl_backlog *b, uint64_t ticket,
+void repl_backlog_stored(struct repl_backlog *b, uint64_t ticket,
     const struct log_entry *entry);
 /* Add `content`, which counts messages of the stored entry at `pos`, to the backlog.
  * Call this in log order. Calls for the same entry add to the same span. */
-int repl_backlog_add(struct repl_backlog *b, struct bk_shard_position pos,
+void repl_backlog_add(struct repl_backlog *b, struct bk_shard_position pos,
     struct link_backlog content);
 /* Forget the spans that end at or before `pos`. */
 void repl_backlog_trim(struct repl_backlog *b, struct bk_shard_position pos);
@@ -53,9 +51,9 @@ struct link_backlog repl_backlog_after(const struct repl_backlog *b,
 
 /* Append the body of a REC_BACKLOG, or nothing if there is no backlog; see
  * bk-disk(5). */
-int repl_backlog_save(const struct repl_backlog *b, struct bk_buf *body);
+void repl_backlog_save(const struct repl_backlog *b, struct bk_buf *body);
 /* Replace the spans with those of the REC_BACKLOG in the entry at `pos`. */
-int repl_backlog_load(struct repl_backlog *b, struct bk_bytes body,
+void repl_backlog_load(struct repl_backlog *b, struct bk_bytes body,
     struct bk_shard_position pos);
 
 #endif

@@ -4,6 +4,8 @@
  */
 #include "hub-relay/region/repl_source_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* A topic with fewer bytes in the batch is not worth a frame of its own. */
@@ -25,8 +27,8 @@ compare_spans(const void *left, const void *right)
 	return (order != 0 ? order : (int)(a->items.data - b->items.data));
 }
 
-/* Append the spans of `items` to the array in `spans`. Return false when out of memory. */
-static bool
+/* Append the spans of `items` to the array in `spans`. */
+static void
 find_spans(struct bk_bytes items, struct bk_buf *spans)
 {
 	struct span *last = NULL;
@@ -36,15 +38,12 @@ find_spans(struct bk_bytes items, struct bk_buf *spans)
 	bk_cursor_init(&c, items.data, items.len);
 	for (const uint8_t *p = c.p; region_item_next(&c, &item); p = c.p) {
 		if (last == NULL || !bk_bytes_equal(last->topic, item.topic)) {
-			last = (void *)bk_buf_reserve(spans, sizeof(*last));
-			if (last == NULL)
-				return (false);
+			last = (void *)xbuf_reserve(spans, sizeof(*last));
 			bk_buf_commit(spans, sizeof(*last));
 			*last = (struct span){item.topic, {p, 0}};
 		}
 		last->items.len += (size_t)(c.p - p);
 	}
-	return (true);
 }
 
 static void
@@ -77,7 +76,7 @@ send_spans(struct repl_source *f, struct span *s, size_t n, struct bk_buf *rest)
 
 	qsort(s, n, sizeof(*s), compare_spans);
 	for (size_t i = 0; i < n; i++) {
-		(void)bk_buf_put(rest, s[i].items.data, s[i].items.len);
+		xbuf_put(rest, s[i].items.data, s[i].items.len);
 		if (i + 1 < n && bk_bytes_equal(s[i].topic, s[i + 1].topic))
 			continue;
 		if (rest->end - start >= GROUP_MIN) {
@@ -96,9 +95,9 @@ repl_source_send_groups(struct repl_source *f)
 	const struct bk_bytes items = bk_buf_content(&f->items);
 	struct bk_buf spans = {0}, rest = {0};
 
-	if (items.len >= GROUP_MIN && client_compresses(f->client, items.len) &&
-	    find_spans(items, &spans) &&
-	    bk_buf_reserve(&rest, items.len) != NULL) {
+	if (items.len >= GROUP_MIN && client_compresses(f->client, items.len)) {
+		find_spans(items, &spans);
+		(void)xbuf_reserve(&rest, items.len);
 		send_spans(f, (void *)spans.data,
 		    spans.end / sizeof(struct span), &rest);
 		bk_buf_fini(&f->items);

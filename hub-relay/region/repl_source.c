@@ -184,8 +184,6 @@ repl_source_resume(struct repl_source *f)
 		last.entry = UINT32_MAX;
 	f->read =
 	    log_read(f->rp->log, log_next_pos(f->rp->log, last), on_entry, f);
-	if (f->read == NULL)
-		repl_source_end(f, BK_HUB_DOWN, "the hub is out of memory");
 }
 
 /* Tell the remote region that it will not get some messages. */
@@ -273,8 +271,9 @@ repl_sources_stored(struct replication *rp, struct bk_shard_position before,
 		if (!f->is_started || f->is_partial || f->read != NULL ||
 		    pos_compare(f->at, before) != 0 || client_full(f->client))
 			continue;
-		if ((copy == NULL && !entry_unpack(&plain.payload, &copy)) ||
-		    scan_entry(f, &plain) != BK_OK)
+		if (copy == NULL)
+			entry_unpack(&plain.payload, &copy);
+		if (scan_entry(f, &plain) != BK_OK)
 			repl_source_end(f, BK_HUB_DOWN,
 			    "the hub is out of memory");
 		else if (bk_buf_len(&f->items) > 0 || f->owes_position)

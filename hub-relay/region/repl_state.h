@@ -106,14 +106,13 @@ void region_renew(struct region_state *f, struct bk_bytes instance);
 /* Return the id, in the remote region, of the newest message that a topic has
  * received from that region. Return 0 if there is none. */
 uint64_t region_last(const struct region_state *f, uint32_t topic);
-/* Record the id that a newly stored message has in the remote region. Return 0,
- * or -1 when out of memory. */
-int region_record(struct region_state *f, uint32_t topic, uint64_t id);
+/* Record the id that a newly stored message has in the remote region. */
+void region_record(struct region_state *f, uint32_t topic, uint64_t id);
 void regions_forget_topic(struct region_set *rs, uint32_t topic);
-/* For each remote region, append the id of the topic's newest message from that
- * region to `out`. These ids form the vector clock in a Hedwig Message, and are
- * encoded as its field `vector`. Return 0, or -1 when out of memory. */
-int regions_vector(const struct region_set *rs, uint32_t topic,
+/* For each remote region, append the id of the topic's newest message from that region
+ * to `out`. These ids form the vector clock in a Hedwig Message, and are encoded as
+ * its field `vector`. */
+void regions_vector(const struct region_set *rs, uint32_t topic,
     struct bk_buf *out);
 
 /*

@@ -4,15 +4,15 @@
  */
 #include "hub-relay/region/replication_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 static void *
 create(struct shard *s, struct shard_parts parts)
 {
-	struct replication *rp = calloc(1, sizeof(*rp));
+	struct replication *rp = xcalloc(1, sizeof(*rp));
 
-	if (rp == NULL)
-		return (NULL);
 	rp->shard = s;
 	rp->hub = parts.hub;
 	rp->claim = parts.claim;
@@ -45,11 +45,10 @@ replay_state(void *arg, const struct record *r)
 	const struct region_state *f;
 	enum bk_status status;
 
-	if (r->type == REC_BACKLOG)
-		return (repl_backlog_load(&rp->backlog, r->body,
-			    rp->marks->head) == 0 ?
-			BK_OK :
-			BK_ENOMEM);
+	if (r->type == REC_BACKLOG) {
+		repl_backlog_load(&rp->backlog, r->body, rp->marks->head);
+		return (BK_OK);
+	}
 	status = regions_load(&rp->regions, r);
 	f = regions_find(&rp->regions, r->name);
 	/* A region counts as lagging if it has not confirmed rp->published, the
@@ -70,12 +69,15 @@ replay_message(void *arg, const struct record *r, struct bk_shard_position pos)
 	struct region_state *f = regions_source(&rp->regions, r);
 	struct bk_hub_message m;
 
-	if (f == NULL)
-		return (repl_retention_replayed(rp, pos, r));
+	if (f == NULL) {
+		repl_retention_replayed(rp, pos, r);
+		return (0);
+	}
 	if (bk_hub_message_decode(r->body, &m) == BK_OK &&
 	    f->newest_ms < m.time_ms)
 		f->newest_ms = m.time_ms;
-	return (region_record(f, r->topic, r->number) == -1 ? -1 : 1);
+	region_record(f, r->topic, r->number);
+	return (1);
 }
 
 static void
@@ -116,7 +118,8 @@ put_vector(void *arg, uint32_t topic, struct bk_buf *out)
 {
 	const struct replication *rp = arg;
 
-	return (regions_vector(&rp->regions, topic, out));
+	regions_vector(&rp->regions, topic, out);
+	return (0);
 }
 
 static void

@@ -95,10 +95,9 @@ struct bk_shard_position repl_retention_floor(void *arg);
  * published messages, record its position in rp->published. */
 void repl_retention_stored(struct replication *rp, uint64_t ticket,
     const struct log_entry *entry);
-/* During a replay, record that a locally published message is at `pos`. Remote
- * regions that have not confirmed that position count as lagging. Return 0, or -1
- * when out of memory. */
-int repl_retention_replayed(struct replication *rp,
+/* During a replay, record that a locally published message is at `pos`. Remote regions
+ * that have not confirmed that position count as lagging. */
+void repl_retention_replayed(struct replication *rp,
     struct bk_shard_position pos, const struct record *m);
 /* Append a region's replication state to the shard's log. If the shard is
  * read-only, the write is postponed. */

@@ -43,7 +43,7 @@ int delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
 enum bk_status delay_log_cancel(struct shard *s, const struct record *r,
     uint64_t *n);
 /* Replay a REC_DELAY that precedes or follows the snapshot. */
-enum bk_status delay_log_replay_early(struct shard *s, const struct record *r,
+void delay_log_replay_early(struct shard *s, const struct record *r,
     struct bk_shard_position pos);
 enum bk_status delay_log_replay(struct shard *s, const struct record *r,
     struct bk_shard_position pos);

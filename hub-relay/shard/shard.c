@@ -20,6 +20,7 @@
 #include "hub-relay/shard/topics/shard_topics.h"
 #include "hub-relay/shard/upkeep/shard_upkeep.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/persistence/packed_entry.h"
 
 #include <assert.h>
@@ -113,14 +114,12 @@ report_failure(void *arg)
 		s->events.lost(s->arg, s->why);
 }
 
-static enum bk_status
+static void
 index_and_deliver(struct shard *s, const struct log_entry *entry,
     const struct record *m, size_t n)
 {
-	if (index_add_messages(s->index, m, n, entry->pos) == -1)
-		return (BK_ENOMEM);
+	index_add_messages(s->index, m, n, entry->pos);
 	deliver_messages(s->deliver, m, n);
-	return (BK_OK);
 }
 
 /* Index and deliver the messages of a stored entry in batches, and apply any
@@ -148,21 +147,21 @@ dispatch_entry(struct shard *s, const struct log_entry *entry)
 			if (!entry_take_run(&reader, &r[n - 1], &run) &&
 			    n < DELIVER_MAX)
 				continue;
-			status = index_and_deliver(s, entry, r, n);
+			index_and_deliver(s, entry, r, n);
 			record_drop_run(&r[n - 1]);
 			n = 0;
 		} else if (r[n].type == REC_DELAY) {
 			delays_place(&s->delays, r[n].id, entry->pos);
 		} else if (r[n].type == REC_INDEX) {
-			status = index_and_deliver(s, entry, r, n);
-			if (status == BK_OK)
-				status =
-				    index_apply(s->index, &r[n], entry->pos);
+			index_and_deliver(s, entry, r, n);
+			status = index_apply(s->index, &r[n], entry->pos);
 			n = 0;
 		}
 	}
-	return (
-	    status == BK_ENOENTRY ? index_and_deliver(s, entry, r, n) : status);
+	if (status != BK_ENOENTRY)
+		return (status);
+	index_and_deliver(s, entry, r, n);
+	return (BK_OK);
 }
 
 static void
@@ -261,8 +260,8 @@ on_searched(void *arg, enum bk_status status)
 		shard_forget_topic(s, i);
 	/* The subscriptions of an incomplete snapshot were never counted. */
 	s->subscriptions = 0;
-	if (status == BK_OK && replay_begin(s) == -1)
-		status = BK_ENOMEM;
+	if (status == BK_OK)
+		replay_begin(s);
 	if (status == BK_OK)
 		log_replay_from(s->log, s->start.from, replay_entry,
 		    on_replayed, s);
@@ -279,45 +278,40 @@ create_parts(struct shard *s)
 	    position_moved, deferred_wake, watermark_next_needed, age_ms};
 	struct bk_env *env = s->hub->runtime->env;
 
-	s->ending = env->ops->timer_new(env, report_failure, s);
-	s->retry_timer = env->ops->timer_new(env, deferred_retry, s);
-	s->due.timer = env->ops->timer_new(env, due_advance, s);
+	s->ending = xnonnull(env->ops->timer_new(env, report_failure, s));
+	s->retry_timer = xnonnull(env->ops->timer_new(env, deferred_retry, s));
+	s->due.timer = xnonnull(env->ops->timer_new(env, due_advance, s));
 	s->topics = topics_new(s->hub->names, s->hub->key);
 	s->producers = producers_new();
 	s->retention = retention_new(s->topics);
 	s->log = log_new(&s->hub->runtime->client, s->claim, s->hub->cache,
 	    &events, s);
-	if (s->ending == NULL || s->retry_timer == NULL ||
-	    s->due.timer == NULL || s->topics == NULL || s->producers == NULL ||
-	    s->retention == NULL || s->log == NULL)
-		return (false);
 	if (s->hub->ledger_size != 0)
 		log_roll_at(s->log, s->hub->ledger_size);
-	if ((s->index = index_new(s->topics, s->log)) == NULL)
-		return (false);
+	s->index = index_new(s->topics, s->log);
 	s->deliver = deliver_new(s->hub, s->topics, s->log, s->index,
 	    &deliver_events, s);
 	if (s->deliver == NULL)
 		return (false);
 	s->cleanup.reclaim = reclaim_new(&s->hub->runtime->client, s->claim,
 	    s->log, s->index, watermark_needed, s);
-	if (s->cleanup.reclaim == NULL)
-		return (false);
 	reclaim_keep_delays(s->cleanup.reclaim, &s->delays);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
-	return (s->observer_arg != NULL && replay_begin(s) == 0);
+	if (s->observer_arg != NULL) {
+		replay_begin(s);
+		return (true);
+	}
+	return (false);
 }
 
 struct shard *
 shard_open(struct hub *hub, struct claim *claim,
     const struct shard_events *events, void *arg)
 {
-	struct shard *s = calloc(1, sizeof(*s));
+	struct shard *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	s->hub = hub;
 	s->claim = claim;
 	s->start.from = s->start.snapshot = claim_at(claim)->snapshot;
@@ -326,7 +320,8 @@ shard_open(struct hub *hub, struct claim *claim,
 	s->arg = arg;
 	s->observer = hub->observer;
 	LIST_INIT(&s->deferred);
-	if (!shard_start_clock(s) || !create_parts(s)) {
+	shard_start_clock(s);
+	if (!create_parts(s)) {
 		s->claim = NULL;
 		shard_free(s);
 		return (NULL);

@@ -7,6 +7,8 @@
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -124,12 +126,9 @@ static void
 fetch_job(struct queue *q, const struct job *j, struct worker *w)
 {
 	assert(q->fetch == NULL);
-	if ((q->fetch = malloc(sizeof(*q->fetch))) != NULL)
-		*q->fetch = (struct fetch){queue_lookup(q, on_fetched), w};
-	if (q->fetch == NULL || lookup_start(&q->fetch->lookup, j->id) == -1) {
-		queue_free_fetch(q);
-		client_end(w->client, "out of memory");
-	}
+	q->fetch = xmalloc(sizeof(*q->fetch));
+	*q->fetch = (struct fetch){queue_lookup(q, on_fetched), w};
+	lookup_start(&q->fetch->lookup, j->id);
 }
 
 static uint32_t

@@ -8,6 +8,7 @@
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/backlog.h"
 
 #include <assert.h>
@@ -141,14 +142,9 @@ queue_load(struct queue *q, struct messages *list, struct job *j,
 {
 	const bool is_stub = q->source.hub->loaded_bytes >=
 	    (body.len > LOADED_MIN ? LOADED_ALL : LOADED_SMALL_ALL);
-	struct message *m = malloc(sizeof(*m) + (is_stub ? 0 : body.len));
+	struct message *m = xmalloc(sizeof(*m) + (is_stub ? 0 : body.len));
 
 	assert(job_is_waiting(j));
-	if (m == NULL) {
-		queue_expect(q,
-		    attachment_clock(q->attachment) + READ_RETRY_MS);
-		return;
-	}
 	*m = (struct message){.id = j->id, .len = body.len, .is_stub = is_stub};
 	if (!is_stub)
 		memcpy(m->encoded, body.data, body.len);
@@ -231,12 +227,11 @@ sweep(struct queue *q)
 			continue;
 		if (j->due_ms > now_ms || j->tries > q->most_tries) {
 			queue_expect(q, j->due_ms);
-		} else if (lookup_start(&q->lookup, j->id) == 0) {
+		} else {
+			lookup_start(&q->lookup, j->id);
 			q->cursor = j->id + 1;
 			q->loading = true;
 			return;
-		} else {
-			queue_expect(q, now_ms + READ_RETRY_MS);
 		}
 	}
 	q->cursor = 0;

@@ -8,7 +8,7 @@
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -20,9 +20,10 @@ worker_open(struct client *c)
 {
 	struct client_streams *streams = client_streams(c);
 
-	if (streams->worker == NULL && !client_is_gone(c) &&
-	    (streams->worker = calloc(1, sizeof(*streams->worker))) != NULL)
+	if (streams->worker == NULL && !client_is_gone(c)) {
+		streams->worker = xcalloc(1, sizeof(*streams->worker));
 		streams->worker->client = c;
+	}
 	return (streams->worker);
 }
 
@@ -62,18 +63,16 @@ pool_find(const struct pool *wanted)
 	return (NULL);
 }
 
-static int
+static void
 pool_register(struct pool *p)
 {
 	struct worker *w;
 
 	for (size_t i = 0; i < p->group.n; i++) {
 		w = worker_of(p->members[i]);
-		if (BK_ARRAY_RESERVE(w->pools, w->size, w->npools + 1) == -1)
-			return (-1);
+		XARRAY_RESERVE(w->pools, w->size, w->npools + 1);
 	}
-	if ((p->client = client_new_group(&p->group)) == NULL)
-		return (-1);
+	p->client = client_new_group(&p->group);
 	client_streams(p->client)->queue_ops = &queue_ops;
 	TAILQ_INIT(&p->all);
 	TAILQ_INIT(&p->ready);
@@ -81,7 +80,6 @@ pool_register(struct pool *p)
 		w = worker_of(p->members[i]);
 		w->pools[w->npools++] = p;
 	}
-	return (0);
 }
 
 /* Return the pool with the members of `base`, which may be NULL, and with or
@@ -91,11 +89,9 @@ pool_derive(const struct pool *base, struct client *c, bool with)
 {
 	size_t n = base != NULL ? base->group.n : 0;
 	struct pool *p =
-	    calloc(1, sizeof(*p) + (n + 1) * sizeof(struct client *));
+	    xcalloc(1, sizeof(*p) + (n + 1) * sizeof(struct client *));
 	struct pool *found;
 
-	if (p == NULL)
-		return (NULL);
 	p->group.members = p->members;
 	for (size_t i = 0; i <= n; i++) {
 		if (with && (i == n || member_precedes(c, base->members[i]))) {
@@ -105,8 +101,10 @@ pool_derive(const struct pool *base, struct client *c, bool with)
 		if (i < n && base->members[i] != c)
 			p->members[p->group.n++] = base->members[i];
 	}
-	if ((found = pool_find(p)) == NULL && pool_register(p) == 0)
+	if ((found = pool_find(p)) == NULL) {
+		pool_register(p);
 		return (p);
+	}
 	free(p);
 	return (found);
 }
@@ -249,11 +247,10 @@ worker_set_order(struct client *c, struct bk_env *env, struct bk_bytes order)
 
 	if (!bk_hub_order_is_valid(order))
 		client_end(c, "malformed order of topics");
-	else if ((w = worker_open(c)) == NULL ||
-	    (w->priority == NULL &&
-		(w->priority = priority_new(env, order, on_priority_timer,
-		     c)) == NULL))
+	else if ((w = worker_open(c)) == NULL)
 		client_end(c, "out of memory");
+	else if (w->priority == NULL)
+		w->priority = priority_new(env, order, on_priority_timer, c);
 }
 
 void

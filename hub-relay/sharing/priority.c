@@ -6,6 +6,8 @@
  */
 #include "hub-relay/sharing/sharing_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 #define WAIT_MAX (5 * BK_SECOND)
@@ -16,16 +18,12 @@ struct priority *
 priority_new(struct bk_env *env, struct bk_bytes order,
     void (*resume)(void *arg), void *arg)
 {
-	struct priority *p = calloc(1, sizeof(*p));
+	struct priority *p = xcalloc(1, sizeof(*p));
 
-	if (p == NULL)
-		return (NULL);
 	p->env = env;
-	if (bk_buf_put(&p->order, order.data, order.len) == 0 &&
-	    (p->timer = env->ops->timer_new(env, resume, arg)) != NULL)
-		return (p);
-	priority_free(p);
-	return (NULL);
+	xbuf_put(&p->order, order.data, order.len);
+	p->timer = xnonnull(env->ops->timer_new(env, resume, arg));
+	return (p);
 }
 
 void

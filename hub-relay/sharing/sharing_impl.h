@@ -219,14 +219,15 @@ void queue_refill(struct queue *q);
 
 /* priority.c */
 
-/* Copy an order of topics. The timer calls resume(arg). Return NULL when out of memory. */
+/* Copy an order of topics. The timer calls resume(arg). */
 struct priority *priority_new(struct bk_env *env, struct bk_bytes order,
     void (*resume)(void *arg), void *arg);
 void priority_free(struct priority *p);
 uint32_t priority_rank(const struct priority *p, const struct attachment *a);
 /* Resume the worker in the next loop iteration. */
 void priority_wake(struct priority *p);
-/* Return true if a worker should wait for a job that an attachment of this rank is loading. */
+/* Return true if a worker should wait for a job that an attachment of this rank is
+ * loading. */
 bool priority_awaits(struct worker *w, const struct attachment *a,
     uint32_t rank);
 /* Record that the worker waits for a job of this rank, and resume it soon. */

@@ -16,6 +16,7 @@
 #include "hub-relay/sharing/standby.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_table.h"
 #include "hub-relay/conn/client_impl.h"
 #include "wire/hedwig/hedwig_consumer.h"
@@ -266,20 +267,15 @@ standby_heartbeat(struct client *c)
 struct standbys *
 standbys_new(struct server *s, void (*drop)(struct client *c))
 {
-	struct standbys *all = calloc(1, sizeof(*all));
+	struct standbys *all = xcalloc(1, sizeof(*all));
 
-	if (all == NULL)
-		return (NULL);
 	all->server = s;
 	all->drop = drop;
 	all->wake_due = BK_FOREVER;
 	LIST_INIT(&all->waiting);
-	all->tick = bk_timer_new(s->hub->runtime->loop, on_tick, all);
-	all->wake = bk_timer_new(s->hub->runtime->loop, on_wake, all);
-	if (all->tick != NULL && all->wake != NULL)
-		return (all);
-	standbys_free(all);
-	return (NULL);
+	all->tick = xnonnull(bk_timer_new(s->hub->runtime->loop, on_tick, all));
+	all->wake = xnonnull(bk_timer_new(s->hub->runtime->loop, on_wake, all));
+	return (all);
 }
 
 void

@@ -11,8 +11,8 @@
 struct server;
 struct standbys;
 
-/* Create a server's list of standby clients. drop() must close the connection of
- * a frozen consumer at once. Return NULL when out of memory. */
+/* Create a server's list of standby clients. drop() must close the connection of a
+ * frozen consumer at once. */
 struct standbys *standbys_new(struct server *s, void (*drop)(struct client *c));
 /*
  * Free the list of standby clients, which may be NULL. All connections must

@@ -1,6 +1,8 @@
 /* job_record.c - encodes and decodes jobs, as sequences of varints. */
 #include "hub-relay/subscriptions/job_record.h"
 
+#include "base/xalloc.h"
+
 #include <sys/param.h>
 
 #define VERSION 1
@@ -29,21 +31,19 @@ enum {
 	FLAGS_SKIPPED = FLAG_DONE | FLAG_HELD,
 };
 
-static int
+static void
 put_numbers(const uint64_t *numbers, size_t n, struct bk_buf *out)
 {
 	for (size_t i = 0; i < n; i++)
-		if (bk_buf_put_varint(out, numbers[i]) == -1)
-			return (-1);
-	return (0);
+		xbuf_put_varint(out, numbers[i]);
 }
 
-int
+void
 job_record_put_head(const struct job_record_head *head, struct bk_buf *out)
 {
 	const uint64_t numbers[] = {VERSION, head->topic, head->frontier};
 
-	return (put_numbers(numbers, sizeof(numbers) / sizeof(*numbers), out));
+	put_numbers(numbers, sizeof(numbers) / sizeof(*numbers), out);
 }
 
 enum bk_status
@@ -58,7 +58,8 @@ job_record_get_head(struct bk_cursor *c, struct job_record_head *head)
 	return (c->failed ? BK_EBADMETA : BK_OK);
 }
 
-/* Return the milliseconds until the job is due (at least 1), or 0 if it has no due time. */
+/* Return the milliseconds until the job is due (at least 1), or 0 if it has no due
+ * time. */
 static uint64_t
 wait_of(const struct job *j, int64_t now_ms)
 {
@@ -67,7 +68,7 @@ wait_of(const struct job *j, int64_t now_ms)
 		0);
 }
 
-int
+void
 job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out)
 {
 	uint64_t time = j->due_ms == 0 && j->retry_ms != 0 ?
@@ -89,9 +90,8 @@ job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out)
 	    first_try << 32 | j->since, (first_try & HIGH_HALF) | j->tries,
 	    j->deliveries, extra | j->failed_in, (uint64_t)j->due_ms};
 
-	return (put_numbers(numbers,
-	    j->state == JOB_DONE ? 2 : sizeof(numbers) / sizeof(*numbers),
-	    out));
+	put_numbers(numbers,
+	    j->state == JOB_DONE ? 2 : sizeof(numbers) / sizeof(*numbers), out);
 }
 
 /* Decode the fields that follow the flags of an unfinished job. */
@@ -138,13 +138,13 @@ job_record_get(struct bk_cursor *c, struct job *j)
 	return (!c->failed && j->id != 0);
 }
 
-int
+void
 job_record_put_skipped(struct bk_id_range ids, struct bk_buf *out)
 {
 	const uint64_t numbers[] = {ids.first,
 	    (ids.last + 1 - ids.first) << WAIT_SHIFT | FLAGS_SKIPPED};
 
-	return (put_numbers(numbers, sizeof(numbers) / sizeof(*numbers), out));
+	put_numbers(numbers, sizeof(numbers) / sizeof(*numbers), out);
 }
 
 bool

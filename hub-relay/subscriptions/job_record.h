@@ -10,9 +10,10 @@ struct job_record_head {
 	uint64_t frontier; /* 0 if a later record completes this one */
 };
 
-/* The put functions append to `out`, and return 0, or -1 when out of memory. */
-int job_record_put_head(const struct job_record_head *head, struct bk_buf *out);
-int job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out);
+/* The put functions append to `out`, and return 0. */
+void job_record_put_head(const struct job_record_head *head,
+    struct bk_buf *out);
+void job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out);
 /* Return BK_OK, BK_EBADMETA, or BK_ENEWER for an unknown version. */
 enum bk_status job_record_get_head(struct bk_cursor *c,
     struct job_record_head *head);
@@ -24,7 +25,7 @@ bool job_record_get(struct bk_cursor *c, struct job *j);
  * this one, cancels all earlier ones. */
 #define JOB_RECORD_REWIND \
 	((struct bk_id_range){BK_ID_SET_MAX, BK_ID_SET_MAX - 1})
-int job_record_put_skipped(struct bk_id_range ids, struct bk_buf *out);
+void job_record_put_skipped(struct bk_id_range ids, struct bk_buf *out);
 /* If such a range is next, decode it and return true. */
 bool job_record_get_skipped(struct bk_cursor *c, struct bk_id_range *ids);
 

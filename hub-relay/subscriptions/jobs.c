@@ -4,8 +4,8 @@
  */
 #include "hub-relay/subscriptions/jobs.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -41,13 +41,10 @@ jobs_open(struct job_table *t, uint32_t topic, uint32_t subscriber)
 	struct job_list *l = jobs_of(t, topic, subscriber);
 	struct bk_hub_slot *slot;
 
-	if (l != NULL || (l = calloc(1, sizeof(*l))) == NULL)
+	if (l != NULL)
 		return (l);
-	slot = bk_hub_table_add(&t->index, key_of(topic, subscriber));
-	if (slot == NULL) {
-		free(l);
-		return (NULL);
-	}
+	l = xcalloc(1, sizeof(*l));
+	slot = xnonnull(bk_hub_table_add(&t->index, key_of(topic, subscriber)));
 	slot->item = l;
 	l->table = t;
 	l->topic = topic;
@@ -143,8 +140,7 @@ jobs_get(struct job_list *l, uint64_t id)
 	size_t i = search(l, 0, id);
 
 	if (i == l->n || l->items[i].id != id) {
-		if (BK_ARRAY_RESERVE(l->items, l->size, l->n + 1) == -1)
-			return (NULL);
+		XARRAY_RESERVE(l->items, l->size, l->n + 1);
 		memmove(l->items + i + 1, l->items + i,
 		    (l->n++ - i) * sizeof(*l->items));
 	} else if (l->items[i].state != JOB_DONE) {
@@ -269,7 +265,7 @@ jobs_finish(struct job_list *l, uint64_t first, uint64_t last)
 			job_set_state(l, &l->items[i], JOB_DONE);
 }
 
-int
+void
 jobs_skip(struct job_list *l, struct bk_id_range ids)
 {
 	jobs_finish(l, ids.first, ids.last);
@@ -277,9 +273,8 @@ jobs_skip(struct job_list *l, struct bk_id_range ids)
 	 * is stored. */
 	l->unlogged_ends += BK_HUB_PER_TOPIC_MAX;
 	jobs_touch(l, NULL);
-	if (bk_id_set_add(&l->skipped, ids) == -1)
-		return (-1);
-	return (bk_id_set_add(&l->newly_skipped, ids));
+	xcheck(bk_id_set_add(&l->skipped, ids));
+	xcheck(bk_id_set_add(&l->newly_skipped, ids));
 }
 
 void

@@ -129,7 +129,7 @@ void job_table_fini(struct job_table *t);
 /* Return a subscription's list, or NULL if it has none. */
 struct job_list *jobs_of(const struct job_table *t, uint32_t topic,
     uint32_t subscriber);
-/* Like jobs_of(), but create a missing list. Return NULL when out of memory. */
+/* Like jobs_of(), but create a missing list. */
 struct job_list *jobs_open(struct job_table *t, uint32_t topic,
     uint32_t subscriber);
 /* Free a list, which may be NULL and must have no queue. */
@@ -143,7 +143,7 @@ struct job *jobs_after(const struct job_list *l, struct job *j);
 	for ((j) = jobs_from(l, 0); (j) != NULL; (j) = jobs_after(l, j))
 /* Return the unfinished job with this id, or NULL. `l` may be NULL. */
 struct job *jobs_find(const struct job_list *l, uint64_t id);
-/* Like jobs_find(), but add a missing job. Return NULL when out of memory. */
+/* Like jobs_find(), but add a missing job. */
 struct job *jobs_get(struct job_list *l, uint64_t id);
 /* Return an id up to which the list has exactly `n` unfinished jobs, or UINT64_MAX if it
  * has fewer. The search continues from the previous result, so its time does not grow with `n`. */
@@ -154,8 +154,8 @@ uint64_t jobs_oldest_end(struct job_list *l, size_t n);
 uint64_t jobs_next_unfinished(const struct job_list *l, uint64_t id);
 /* Finish the jobs with ids from `first` to `last`. */
 void jobs_finish(struct job_list *l, uint64_t first, uint64_t last);
-/* Finish messages even if they are not in the list. Return 0, or -1 when out of memory. */
-int jobs_skip(struct job_list *l, struct bk_id_range ids);
+/* Finish messages even if they are not in the list. */
+void jobs_skip(struct job_list *l, struct bk_id_range ids);
 /* For a backward seek: make all messages after `frontier` unfinished. */
 void jobs_rewind(struct job_list *l, uint64_t frontier);
 /* Return true if a list has neither unfinished jobs nor skipped ids. */

@@ -1,6 +1,7 @@
 /* pattern.c - keeps lists of patterns and compares topic names with them. */
 #include "hub-relay/subscriptions/pattern.h"
 
+#include "base/xalloc.h"
 #include "crypto/rights.h"
 #include "wire/hedwig/hedwig.h"
 
@@ -21,10 +22,8 @@ pattern_text_valid(struct bk_bytes text)
 struct pattern *
 pattern_add(struct pattern_list *l, struct bk_bytes glob, struct bk_bytes grant)
 {
-	struct pattern *p = calloc(1, sizeof(*p) + glob.len + grant.len + 2);
+	struct pattern *p = xcalloc(1, sizeof(*p) + glob.len + grant.len + 2);
 
-	if (p == NULL)
-		return (NULL);
 	if (glob.len > 0)
 		memcpy(p->glob, glob.data, glob.len);
 	if (grant.len > 0)

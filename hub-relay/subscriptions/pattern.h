@@ -36,8 +36,7 @@ LIST_HEAD(pattern_list, pattern);
 /* Return true if `text` is valid as a pattern's `glob` or `grant`: it has at
  * most BK_TOPIC_MAX bytes and contains no NUL. */
 bool pattern_text_valid(struct bk_bytes text);
-/* Add a pattern to the list. `glob` and `grant` must pass pattern_text_valid().
- * Return NULL when out of memory. */
+/* Add a pattern to the list. `glob` and `grant` must pass pattern_text_valid(). */
 struct pattern *pattern_add(struct pattern_list *l, struct bk_bytes glob,
     struct bk_bytes grant);
 void pattern_free(struct pattern *p);

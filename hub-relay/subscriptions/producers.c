@@ -11,6 +11,7 @@
  */
 #include "hub-relay/subscriptions/producers.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/seq_map.h"
 #include "wire/hedwig/hedwig_publish.h"
 #include "wire/hedwig/hedwig_unique.h"
@@ -65,10 +66,8 @@ struct producers {
 static struct producers *
 table_new(void)
 {
-	struct producers *p = calloc(1, sizeof(*p));
+	struct producers *p = xcalloc(1, sizeof(*p));
 
-	if (p == NULL)
-		return (NULL);
 	randombytes_buf(p->secret, sizeof(p->secret));
 	p->secret[0] |= 1;
 	p->secret[1] |= 1;
@@ -80,10 +79,8 @@ producers_new(void)
 {
 	struct producers *p = table_new();
 
-	if (p != NULL && (p->unique = table_new()) != NULL)
-		return (p);
-	free(p);
-	return (NULL);
+	p->unique = table_new();
+	return (p);
 }
 
 static void
@@ -195,22 +192,19 @@ remove_at(struct producers *p, uint32_t i)
 	p->n--;
 }
 
-static int
+static void
 reserve_topic(struct producers *p, uint32_t topic)
 {
 	uint32_t *grown;
 	uint32_t cap = topic + topic / 8 + CAPACITY_MIN;
 
 	if (topic >= p->heads_cap) {
-		grown = realloc(p->heads, cap * sizeof(*grown));
-		if (grown == NULL)
-			return (-1);
+		grown = xrealloc(p->heads, cap * sizeof(*grown));
 		p->heads = grown;
 		p->heads_cap = cap;
 	}
 	while (p->nheads <= topic)
 		p->heads[p->nheads++] = NONE;
-	return (0);
 }
 
 /* Return a producer's place in the order of eviction, which has 33 bits. */
@@ -256,7 +250,7 @@ evict(struct producers *p, uint32_t n, int64_t recent_s)
 
 /* Set the number of hash buckets to the smallest power of two that is at least
  * p->cap. */
-static int
+static void
 fit_buckets(struct producers *p)
 {
 	unsigned bits = BITS_MIN;
@@ -265,10 +259,8 @@ fit_buckets(struct producers *p)
 	while (1U << bits < p->cap)
 		bits++;
 	if (bits == p->bits)
-		return (0);
-	buckets = malloc(sizeof(*buckets) << bits);
-	if (buckets == NULL)
-		return (-1);
+		return;
+	buckets = xmalloc(sizeof(*buckets) << bits);
 	free(p->buckets);
 	p->buckets = buckets;
 	p->bits = bits;
@@ -276,22 +268,16 @@ fit_buckets(struct producers *p)
 		buckets[i] = NONE;
 	for (uint32_t i = 0; i < p->n; i++)
 		link_in(p, i, BY_HASH);
-	return (0);
 }
 
-static int
+static void
 resize(struct producers *p, uint32_t cap)
 {
-	struct producer *items = realloc(p->items, cap * sizeof(*items));
+	struct producer *items = xrealloc(p->items, cap * sizeof(*items));
 
-	if (items == NULL)
-		return (-1);
 	p->items = items;
 	p->cap = cap;
-	if (fit_buckets(p) == 0)
-		return (0);
-	p->cap = p->n; /* makes the next add() retry the failed resize */
-	return (-1);
+	fit_buckets(p);
 }
 
 /* Add a producer. The caller must initialize its map of sequence numbers to
@@ -301,12 +287,11 @@ add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t seen_s)
 {
 	struct producer *q;
 
-	if (reserve_topic(p, topic) == -1)
-		return (NULL);
+	reserve_topic(p, topic);
 	if (p->n >= PRODUCERS_MAX + (uint64_t)p->nheads * PRODUCERS_PER_TOPIC)
 		evict(p, p->n / 8, (int64_t)seen_s - BK_HUB_PRODUCER_EXPIRY_S);
-	if (p->n == p->cap && resize(p, p->n + p->n / 8 + CAPACITY_MIN) == -1)
-		return (NULL);
+	if (p->n == p->cap)
+		resize(p, p->n + p->n / 8 + CAPACITY_MIN);
 	q = &p->items[p->n];
 	*q = (struct producer){.id = producer,
 	    .topic = topic,
@@ -364,9 +349,8 @@ producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
 		seq_map_init(&q->numbers, number, id, count);
 	} else {
 		q = &p->items[i];
-		if (!seq_map_seen(&q->numbers, number, &known) &&
-		    seq_map_add(&q->numbers, number, id, count) == -1)
-			return (-1);
+		if (!seq_map_seen(&q->numbers, number, &known))
+			seq_map_add(&q->numbers, number, id, count);
 	}
 	q->seen_s = now_s;
 	set_overdue(p, q, false);
@@ -481,7 +465,7 @@ table_expire(struct producers *p, struct retention_clock clock)
 	if (p->noverdue > PRODUCERS_OVERDUE_MAX)
 		evict(p, p->noverdue - PRODUCERS_OVERDUE_MAX, INT64_MAX);
 	if (p->n + CAPACITY_MIN < p->cap / 2)
-		(void)resize(p, p->n + CAPACITY_MIN);
+		resize(p, p->n + CAPACITY_MIN);
 }
 
 void
@@ -504,11 +488,9 @@ table_each(const struct producers *p, producers_each_fn *fn, void *arg)
 	for (uint32_t i = 0; i < p->n && r == 0; i++) {
 		q = &p->items[i];
 		bk_buf_consume(&body, bk_buf_len(&body));
-		r = bk_buf_put_u32(&body, q->seen_s);
-		if (r == 0)
-			r = seq_map_put(&q->numbers, &body);
-		if (r == 0)
-			r = fn(arg, q->topic, q->id, bk_buf_content(&body));
+		xbuf_put_u32(&body, q->seen_s);
+		seq_map_put(&q->numbers, &body);
+		r = fn(arg, q->topic, q->id, bk_buf_content(&body));
 	}
 	bk_buf_fini(&body);
 	return (r);

@@ -4,8 +4,8 @@
  */
 #include "hub-relay/subscriptions/retention.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #include <float.h>
 #include <stdlib.h>
@@ -41,10 +41,9 @@ struct retention {
 struct retention *
 retention_new(const struct topics *topics)
 {
-	struct retention *k = calloc(1, sizeof(*k));
+	struct retention *k = xcalloc(1, sizeof(*k));
 
-	if (k != NULL)
-		k->topics = topics;
+	k->topics = topics;
 	return (k);
 }
 
@@ -83,8 +82,7 @@ add(struct retention *k, uint32_t topic)
 {
 	size_t i = lower_bound(k, topic);
 
-	if (BK_ARRAY_RESERVE(k->items, k->size, k->n + 1) == -1)
-		return (NULL);
+	XARRAY_RESERVE(k->items, k->size, k->n + 1);
 	memmove(&k->items[i + 1], &k->items[i], (k->n - i) * sizeof(*k->items));
 	k->items[i] = (struct topic_marks){.topic = topic};
 	k->n++;
@@ -131,8 +129,8 @@ drop_mark(struct topic_marks *q, struct retention_policy policy)
 	    (q->n - best) * sizeof(*q->marks));
 }
 
-/* Append a sample to a topic's history. Return 0, or -1 when out of memory. */
-static int
+/* Append a sample to a topic's history. */
+static void
 push_mark(const struct retention *k, struct topic_marks *q,
     const struct mark *m)
 {
@@ -140,14 +138,12 @@ push_mark(const struct retention *k, struct topic_marks *q,
 
 	if (q->n == MARKS)
 		drop_mark(q, topics_policy(k->topics, q->topic));
-	if ((marks = reallocarray(q->marks, q->n + 1, sizeof(*marks))) == NULL)
-		return (-1);
+	marks = xreallocarray(q->marks, q->n + 1, sizeof(*marks));
 	q->marks = marks;
 	q->marks[q->n++] = *m;
-	return (0);
 }
 
-int
+void
 retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes)
 {
@@ -157,33 +153,31 @@ retention_record(struct retention *k, uint32_t topic, uint64_t id,
 
 	if (policy.age_ms == 0 && policy.bytes == 0 && policy.count == 0) {
 		retention_forget(k, topic);
-		return (0);
+		return;
 	}
-	if (q == NULL && (q = add(k, topic)) == NULL)
-		return (-1);
+	if (q == NULL)
+		q = add(k, topic);
 	/* After a silence, this message must not date the ones before it. */
 	if (policy.age_ms != 0 && q->n > 0 && q->marks[q->n - 1].id + 1 < id &&
 	    q->marks[q->n - 1].bytes < q->bytes &&
-	    time_ms - q->newest_ms > policy.age_ms / STEPS &&
-	    push_mark(k, q, &(struct mark){id - 1, q->bytes, q->newest_ms}) ==
-		-1)
-		return (-1);
+	    time_ms - q->newest_ms > policy.age_ms / STEPS)
+		push_mark(k, q, &(struct mark){id - 1, q->bytes, q->newest_ms});
 	q->bytes += bytes;
 	/* If the clock went backwards, add a sample with the previous message's
 	 * timestamp. Otherwise the messages since the last sample would be
 	 * dated by the new, earlier time and would expire too soon. */
-	if (time_ms < q->newest_ms &&
-	    push_mark(k, q, &(struct mark){id, q->bytes, q->newest_ms}) == -1)
-		return (-1);
+	if (time_ms < q->newest_ms)
+		push_mark(k, q, &(struct mark){id, q->bytes, q->newest_ms});
 	q->newest_ms = time_ms;
 	last = q->n == 0 ? NULL : &q->marks[q->n - 1];
 	if (last == NULL || time_ms < last->time_ms ||
 	    (policy.age_ms != 0 &&
 		time_ms - last->time_ms >= policy.age_ms / STEPS) ||
 	    (policy.bytes != 0 &&
-		q->bytes - last->bytes >= (uint64_t)policy.bytes / STEPS))
-		return (push_mark(k, q, &(struct mark){id, q->bytes, time_ms}));
-	return (0);
+		q->bytes - last->bytes >= (uint64_t)policy.bytes / STEPS)) {
+		push_mark(k, q, &(struct mark){id, q->bytes, time_ms});
+		return;
+	}
 }
 
 uint64_t
@@ -313,27 +307,23 @@ retention_next_expiry(const struct retention *k, struct retention_clock clock,
 	return (next);
 }
 
-int
+void
 retention_save(const struct retention *k, struct bk_buf *out)
 {
 	const struct topic_marks *q;
 
-	if (bk_buf_put_u32(out, (uint32_t)k->n) == -1)
-		return (-1);
+	xbuf_put_u32(out, (uint32_t)k->n);
 	for (q = k->items; q < k->items + k->n; q++) {
-		if (bk_buf_put_u32(out, q->topic) == -1 ||
-		    bk_buf_put_u64(out, q->bytes) == -1 ||
-		    bk_buf_put_u64(out, (uint64_t)q->newest_ms) == -1 ||
-		    bk_buf_put_u32(out, q->n) == -1)
-			return (-1);
-		for (uint32_t i = 0; i < q->n; i++)
-			if (bk_buf_put_u64(out, q->marks[i].id) == -1 ||
-			    bk_buf_put_u64(out, q->marks[i].bytes) == -1 ||
-			    bk_buf_put_u64(out,
-				(uint64_t)q->marks[i].time_ms) == -1)
-				return (-1);
+		xbuf_put_u32(out, q->topic);
+		xbuf_put_u64(out, q->bytes);
+		xbuf_put_u64(out, (uint64_t)q->newest_ms);
+		xbuf_put_u32(out, q->n);
+		for (uint32_t i = 0; i < q->n; i++) {
+			xbuf_put_u64(out, q->marks[i].id);
+			xbuf_put_u64(out, q->marks[i].bytes);
+			xbuf_put_u64(out, (uint64_t)q->marks[i].time_ms);
+		}
 	}
-	return (0);
 }
 
 enum bk_status
@@ -348,8 +338,7 @@ retention_load(struct retention *k, struct bk_cursor *saved)
 		if (saved->failed || !topics_has(k->topics, topic) ||
 		    find(k, topic) != NULL)
 			return (BK_EBADMETA);
-		if ((q = add(k, topic)) == NULL)
-			return (BK_ENOMEM);
+		q = add(k, topic);
 		q->bytes = bk_cursor_u64(saved);
 		q->newest_ms = (int64_t)bk_cursor_u64(saved);
 		if ((nmarks = bk_cursor_u32(saved)) > MARKS)
@@ -358,8 +347,7 @@ retention_load(struct retention *k, struct bk_cursor *saved)
 			m.id = bk_cursor_u64(saved);
 			m.bytes = bk_cursor_u64(saved);
 			m.time_ms = (int64_t)bk_cursor_u64(saved);
-			if (push_mark(k, q, &m) == -1)
-				return (BK_ENOMEM);
+			push_mark(k, q, &m);
 		}
 	}
 	return (saved->failed ? BK_EBADMETA : BK_OK);

@@ -25,10 +25,9 @@ struct retention_clock {
 
 struct retention *retention_new(const struct topics *topics);
 void retention_free(struct retention *k);
-/* Record the time and size of a new message of a topic that has a retention
- * policy. After a change of the policy, call this with the topic's last id and
- * 0 bytes. Return 0, or -1 when out of memory. */
-int retention_record(struct retention *k, uint32_t topic, uint64_t id,
+/* Record the time and size of a new message of a topic that has a retention policy.
+ * After a change of the policy, call this with the topic's last id and 0 bytes. */
+void retention_record(struct retention *k, uint32_t topic, uint64_t id,
     int64_t time_ms, size_t bytes);
 void retention_forget(struct retention *k, uint32_t topic);
 /* Return the oldest message id in the history that this module has recorded for
@@ -49,7 +48,7 @@ int64_t retention_next_expiry(const struct retention *k,
 
 /* Append the recorded history of all topics to a snapshot, or load it from one.
  * The topics must be loaded first. */
-int retention_save(const struct retention *k, struct bk_buf *out);
+void retention_save(const struct retention *k, struct bk_buf *out);
 enum bk_status retention_load(struct retention *k, struct bk_cursor *saved);
 
 #endif

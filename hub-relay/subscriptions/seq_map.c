@@ -6,6 +6,7 @@
 #include "hub-relay/subscriptions/seq_map.h"
 
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/producers.h"
 
 #include <stdlib.h>
@@ -102,62 +103,54 @@ seq_map_trim(struct seq_map *n)
 		seq_map_fini(n);
 }
 
-/* Make room for one more element at the end of n->older. Return 0, or -1 when
- * out of memory. */
-static int
+/* Make room for one more element at the end of n->older. */
+static void
 reserve_older(struct seq_map *n)
 {
 	struct older_runs *o = n->older;
 	uint32_t cap = o == NULL ? RUNS_MIN : o->cap * 2;
 
 	if (o != NULL && o->end < o->cap)
-		return (0);
+		return;
 	if (o != NULL && o->start >= o->cap / 2) {
 		memmove(o->runs, o->runs + o->start,
 		    (o->end - o->start) * sizeof(*o->runs));
 		o->end -= o->start;
 		o->start = 0;
-		return (0);
+		return;
 	}
-	o = realloc(n->older, sizeof(*o) + cap * sizeof(*o->runs));
-	if (o == NULL)
-		return (-1);
+	o = xrealloc(n->older, sizeof(*o) + cap * sizeof(*o->runs));
 	if (n->older == NULL)
 		o->start = o->end = 0;
 	o->cap = cap;
 	n->older = o;
-	return (0);
 }
 
 /* Insert a range of consecutive sequence numbers into the sorted array
  * n->older. The range usually belongs at the end. */
-static int
+static void
 add_older(struct seq_map *n, struct run r)
 {
 	struct older_runs *o;
 	uint32_t i;
 
 	seq_map_trim(n);
-	if (reserve_older(n) == -1)
-		return (-1);
+	reserve_older(n);
 	o = n->older;
 	i = older_index(o, r.first);
 	memmove(&o->runs[i + 1], &o->runs[i], (o->end - i) * sizeof(*o->runs));
 	o->runs[i] = r;
 	o->end++;
-	return (0);
 }
 
 /* Add a run of sequence numbers that are higher than all numbers in the map. */
-static int
+static void
 add_newest(struct seq_map *n, struct run r)
 {
-	if (add_older(n, newest(n)) == -1)
-		return (-1);
+	add_older(n, newest(n));
 	n->first = r.first;
 	n->id = r.id;
 	n->count = r.count;
-	return (0);
 }
 
 uint64_t
@@ -166,18 +159,21 @@ seq_map_last(const struct seq_map *n)
 	return (last_of(newest(n)));
 }
 
-int
+void
 seq_map_add(struct seq_map *n, uint64_t number, uint64_t id, uint32_t count)
 {
 	struct run r = {number, id, count};
 
-	if (number < n->first)
-		return (add_older(n, r));
+	if (number < n->first) {
+		add_older(n, r);
+		return;
+	}
 	if (number - n->first != n->count || id - n->id != n->count ||
-	    n->count > UINT32_MAX - count)
-		return (add_newest(n, r));
+	    n->count > UINT32_MAX - count) {
+		add_newest(n, r);
+		return;
+	}
 	n->count += count;
-	return (0);
 }
 
 /*
@@ -190,18 +186,16 @@ seq_map_add(struct seq_map *n, uint64_t number, uint64_t id, uint32_t count)
  * - the run's length
  */
 
-static int
+static void
 put_run(struct bk_buf *out, struct run *before, struct run r)
 {
 	uint64_t gap = r.first - last_of(*before);
 	uint64_t jump = r.id - before->id - before->count;
 
 	*before = r;
-	return (bk_buf_put_varint(out, gap) == -1 ||
-		    bk_buf_put_varint(out, jump) == -1 ||
-		    bk_buf_put_varint(out, r.count) == -1 ?
-		-1 :
-		0);
+	xbuf_put_varint(out, gap);
+	xbuf_put_varint(out, jump);
+	xbuf_put_varint(out, r.count);
 }
 
 /* Sequence numbers are encoded as ranges of consecutive numbers (runs), each
@@ -209,7 +203,7 @@ put_run(struct bk_buf *out, struct run *before, struct run r)
  * constant takes its place. */
 static const struct run initial_run = {.count = 1};
 
-int
+void
 seq_map_put(const struct seq_map *n, struct bk_buf *out)
 {
 	const struct older_runs *o = n->older;
@@ -217,9 +211,8 @@ seq_map_put(const struct seq_map *n, struct bk_buf *out)
 	uint32_t i;
 
 	for (i = o == NULL ? 0 : o->start; o != NULL && i < o->end; i++)
-		if (put_run(out, &before, o->runs[i]) == -1)
-			return (-1);
-	return (put_run(out, &before, newest(n)));
+		put_run(out, &before, o->runs[i]);
+	put_run(out, &before, newest(n));
 }
 
 /* Decode a run. Return false if it is malformed or overlaps the previous
@@ -252,8 +245,8 @@ seq_map_get(struct seq_map *n, struct bk_cursor *c)
 	while (status == BK_OK && bk_cursor_left(c) > 0)
 		if (!get_run(c, &r, false))
 			status = BK_EBADMETA;
-		else if (add_newest(n, r) == -1)
-			status = BK_ENOMEM;
+		else
+			add_newest(n, r);
 	if (status != BK_OK)
 		seq_map_fini(n);
 	return (status);

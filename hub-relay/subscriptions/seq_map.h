@@ -33,19 +33,18 @@ void seq_map_fini(struct seq_map *n);
 bool seq_map_seen(const struct seq_map *n, uint64_t number, uint64_t *id);
 /* Return the highest sequence number in the map. */
 uint64_t seq_map_last(const struct seq_map *n);
-/* Map `count` consecutive sequence numbers, starting at `number`, to
- * consecutive message ids, starting at `id`. None of the numbers may be in the
- * map yet. Return 0, or -1 when out of memory. */
-int seq_map_add(struct seq_map *n, uint64_t number, uint64_t id,
+/* Map `count` consecutive sequence numbers, starting at `number`, to consecutive
+ * message ids, starting at `id`. None of the numbers may be in the map yet. */
+void seq_map_add(struct seq_map *n, uint64_t number, uint64_t id,
     uint32_t count);
 /* Forget the ranges of sequence numbers that are too old for deduplication. A
  * range is too old if it contains none of the newest DEDUP_WINDOW numbers. */
 void seq_map_trim(struct seq_map *n);
 
-/* seq_map_put() appends the encoded map to `out` and returns 0, or -1 when out
- * of memory. seq_map_get() decodes a map from all remaining bytes of `c`. It
- * initializes `n` only if it returns BK_OK. */
-int seq_map_put(const struct seq_map *n, struct bk_buf *out);
+/* seq_map_put() appends the encoded map to `out` and returns 0. seq_map_get() decodes
+ * a map from all remaining bytes of `c`. It initializes `n` only if it returns BK_OK.
+ */
+void seq_map_put(const struct seq_map *n, struct bk_buf *out);
 enum bk_status seq_map_get(struct seq_map *n, struct bk_cursor *c);
 
 #endif

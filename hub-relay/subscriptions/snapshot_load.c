@@ -4,7 +4,7 @@
  */
 #include "hub-relay/subscriptions/snapshot.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/snapshot_format.h"
 
 #include <errno.h>
@@ -46,10 +46,8 @@ struct snapshot_loader *
 snapshot_loader_new(struct topics *topics, struct producers *producers,
     enum bk_status (*extra)(void *arg, struct bk_bytes saved), void *arg)
 {
-	struct snapshot_loader *l = calloc(1, sizeof(*l));
+	struct snapshot_loader *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL)
-		return (NULL);
 	l->topics = topics;
 	l->producers = producers;
 	l->extra = extra;
@@ -185,7 +183,7 @@ load_name(struct snapshot_loader *l, struct bk_cursor *c)
 		intern_unref(names, l->names[slot]);
 	l->names[slot] = intern_string(names, text);
 	l->holds_ref[slot] = l->names[slot] != 0;
-	return (l->names[slot] == 0 ? BK_ENOMEM : BK_OK);
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -233,8 +231,8 @@ load_keep(struct snapshot_loader *l, struct bk_cursor *c)
 	k.count = (int64_t)get_below(c, 1ULL << 63);
 	if (c->failed || l->topic == TOPIC_NONE)
 		return (BK_EBADMETA);
-	return (topics_set_policy(l->topics, l->topic, &k) == 0 ? BK_OK :
-								  BK_ENOMEM);
+	topics_set_policy(l->topics, l->topic, &k);
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -249,8 +247,8 @@ load_skipped(struct snapshot_loader *l, struct bk_cursor *c)
 	    range.last > topics_at(l->topics, l->topic)->last ||
 	    topics_skipped(l->topics, l->topic).first != 0)
 		return (BK_EBADMETA);
-	return (
-	    topics_skip(l->topics, l->topic, range) == 0 ? BK_OK : BK_ENOMEM);
+	topics_skip(l->topics, l->topic, range);
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -265,8 +263,7 @@ load_sub(struct snapshot_loader *l, struct bk_cursor *c)
 	if (c->failed || l->topic == TOPIC_NONE || name == 0 ||
 	    !l->has_prefs[prefs])
 		return (BK_EBADMETA);
-	if (BK_ARRAY_RESERVE(l->subs, l->subs_cap, l->nsubs + 1) == -1)
-		return (BK_ENOMEM);
+	XARRAY_RESERVE(l->subs, l->subs_cap, l->nsubs + 1);
 	if (!l->holds_ref[slot])
 		intern_ref(topics_names(l->topics), name);
 	l->holds_ref[slot] = false;
@@ -300,8 +297,8 @@ load_extra(struct snapshot_loader *l, struct bk_cursor *c)
 
 	if (c->failed)
 		return (BK_EBADMETA);
-	return (bk_buf_put(&l->saved, part.data, part.len) == 0 ? BK_OK :
-								  BK_ENOMEM);
+	xbuf_put(&l->saved, part.data, part.len);
+	return (BK_OK);
 }
 
 static enum bk_status

@@ -3,6 +3,7 @@
  */
 #include "hub-relay/subscriptions/snapshot.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/snapshot_format.h"
 
 #include <stdlib.h>
@@ -60,8 +61,7 @@ put_item(struct writer *w, enum snapshot_item kind, const uint64_t *numbers,
 		max += bytes->len;
 	if (len > 0 && len + max > SNAPSHOT_PIECE && put_piece(w, false) == -1)
 		return (-1);
-	if ((start = bk_buf_reserve(&w->out, max)) == NULL)
-		return (-1);
+	start = xbuf_reserve(&w->out, max);
 	at = start;
 	*at++ = (uint8_t)kind;
 	for (size_t i = 0; i < n; i++)
@@ -197,11 +197,9 @@ put_all(struct writer *w, const struct snapshot *s)
 int
 snapshot_write(const struct snapshot *s, snapshot_put_fn *put, void *arg)
 {
-	struct writer *w = calloc(1, sizeof(*w));
+	struct writer *w = xcalloc(1, sizeof(*w));
 	int r;
 
-	if (w == NULL)
-		return (-1);
 	w->topics = s->topics;
 	w->put = put;
 	w->arg = arg;

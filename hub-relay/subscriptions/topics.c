@@ -1,6 +1,7 @@
 /* topics.c - stores the topics of a shard and finds them by number or name. */
 #include "hub-relay/subscriptions/topics.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/subscriptions/topics_impl.h"
 
 #include <assert.h>
@@ -36,16 +37,12 @@ name_of(const void *owner, uint32_t number)
 struct topics *
 topics_new(struct intern_table *names, const uint8_t key[16])
 {
-	struct topics *t = calloc(1, sizeof(*t));
+	struct topics *t = xcalloc(1, sizeof(*t));
 
-	if (t == NULL)
-		return (NULL);
 	t->names = names;
-	if (table_init(&t->table, PARTS, key, name_of, t) == 0 &&
-	    topics_init_prefs(t, key) == 0)
-		return (t);
-	topics_free(t);
-	return (NULL);
+	table_init(&t->table, PARTS, key, name_of, t);
+	topics_init_prefs(t, key);
+	return (t);
 }
 
 void
@@ -108,8 +105,8 @@ topics_at(const struct topics *t, uint32_t number)
 
 /* Adding topics. */
 
-/* Allocate space for cap topics. Return 0, or -1 when out of memory. */
-static int
+/* Allocate space for cap topics. */
+static void
 reserve_numbers(struct topics *t, uint32_t cap)
 {
 	uint32_t nparts = (cap + PART_TOPICS - 1) / PART_TOPICS;
@@ -117,35 +114,28 @@ reserve_numbers(struct topics *t, uint32_t cap)
 	struct topic *items;
 
 	if (nparts > t->nparts) {
-		parts = realloc(t->parts, nparts * sizeof(*parts));
-		if (parts == NULL)
-			return (-1);
+		parts = xrealloc(t->parts, nparts * sizeof(*parts));
 		t->parts = parts;
 		while (t->nparts < nparts)
 			parts[t->nparts++] = (struct topics_part){0};
 	}
-	items = realloc(t->items, cap * sizeof(*items));
-	if (items == NULL)
-		return (-1);
+	items = xrealloc(t->items, cap * sizeof(*items));
 	t->items = items;
 	t->cap = cap;
-	return (0);
 }
 
 /* Extend the array of topics so that it includes this number. */
-static int
+static void
 extend_to(struct topics *t, uint32_t number)
 {
-	if (number >= t->cap &&
-	    reserve_numbers(t, topics_next_capacity(t->n, number - t->n + 1)) ==
-		-1)
-		return (-1);
+	if (number >= t->cap)
+		reserve_numbers(t,
+		    topics_next_capacity(t->n, number - t->n + 1));
 	if (number >= t->n) {
 		memset(&t->items[t->n], 0,
 		    (number - t->n + 1) * sizeof(*t->items));
 		t->n = number + 1;
 	}
-	return (0);
 }
 
 struct topics_capacity
@@ -166,9 +156,8 @@ topics_reserve(struct topics *t, const struct topics_capacity *capacity)
 	if (t->n > 0)
 		/* Only an empty set of topics is preallocated. */
 		return (0);
-	if (reserve_numbers(t, capacity->numbers + CAPACITY_MIN) == -1 ||
-	    table_reserve(&t->table, capacity->numbers) == -1)
-		return (-1);
+	reserve_numbers(t, capacity->numbers + CAPACITY_MIN);
+	table_reserve(&t->table, capacity->numbers);
 	for (uint32_t i = 0; i < t->nparts; i++)
 		if (topics_reserve_text(t, i, capacity->text / t->nparts) ==
 			-1 ||
@@ -189,13 +178,10 @@ topics_put(struct topics *t, uint32_t number, struct bk_bytes name,
 		errno = EINVAL;
 		return (-1);
 	}
-	if (extend_to(t, number) == -1 ||
-	    topics_put_text(t, number, name, &text) == -1)
+	extend_to(t, number);
+	if (topics_put_text(t, number, name, &text) == -1)
 		return (-1);
-	if (table_add(&t->table, name, number) == -1) {
-		topics_drop_text(t, number, name.len);
-		return (-1);
-	}
+	table_add(&t->table, name, number);
 	topic = &t->items[number];
 	*topic = (struct topic){
 	    .last = last,
@@ -225,7 +211,7 @@ topics_forget(struct topics *t, uint32_t number)
 
 	assert(topic->used && t->count > 0);
 	topics_drop_subs(t, number);
-	(void)topics_set_policy(t, number, &(struct retention_policy){0});
+	topics_set_policy(t, number, &(struct retention_policy){0});
 	topics_unskip(t, number, 0);
 	topics_raise_floor(t, topic->last);
 	table_remove(&t->table, name, number);

@@ -84,8 +84,8 @@ enum {
 struct job_table;
 struct topics;
 
-/* Return an empty set of topics, or NULL when out of memory. key is a random
- * hash key, which prevents clients from choosing names that collide. */
+/* Return an empty set of topics. key is a random hash key, which prevents clients from
+ * choosing names that collide. */
 struct topics *topics_new(struct intern_table *names, const uint8_t key[16]);
 void topics_free(struct topics *t);
 struct intern_table *topics_names(const struct topics *t);
@@ -169,9 +169,8 @@ struct sub *topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 
 uint64_t topics_consumed(const struct topics *t, uint32_t number,
     const struct sub *s);
-/* Set a subscription's consume position, without changing its `tries` or
- * `flags` field. Return 0, or -1 when out of memory. */
-int topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
+/* Set a subscription's consume position, without changing its `tries` or `flags` field. */
+void topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
     uint64_t id);
 
 /* A topic's retention policy. A limit of 0 is unset; all zeros mean no
@@ -180,7 +179,7 @@ struct retention_policy {
 	int64_t age_ms, bytes, count;
 };
 struct retention_policy topics_policy(const struct topics *t, uint32_t number);
-int topics_set_policy(struct topics *t, uint32_t number,
+void topics_set_policy(struct topics *t, uint32_t number,
     const struct retention_policy *k);
 
 /* The message ids that a topic skipped because lost log entries may have used
@@ -195,7 +194,7 @@ struct bk_id_range topics_skipped(const struct topics *t, uint32_t number);
  * of retained messages ignores skipped ids, so it may then keep too many
  * messages, but never too few.
  */
-int topics_skip(struct topics *t, uint32_t number, struct bk_id_range range);
+void topics_skip(struct topics *t, uint32_t number, struct bk_id_range range);
 /* Call this when message `from` turns out to exist, although its id was skipped
  * because log entries were lost. The ids from `from` onwards then no longer
  * count as skipped. */

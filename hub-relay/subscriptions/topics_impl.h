@@ -85,7 +85,7 @@ int topics_reserve_subs(struct topics *t, uint32_t part, uint32_t need);
 /* Remove all subscriptions of a topic. */
 void topics_drop_subs(struct topics *t, uint32_t number);
 void topics_free_prefs(struct topics *t);
-int topics_init_prefs(struct topics *t, const uint8_t key[16]);
+void topics_init_prefs(struct topics *t, const uint8_t key[16]);
 
 /* If a subscription's consume position was too large an offset for
  * sub.consumed, free the entry that holds it in the hash table t->far. */

@@ -1,6 +1,8 @@
 /* topics_names.c - stores topic names as length-prefixed byte strings. */
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +33,7 @@ topics_reserve_text(struct topics *t, uint32_t part, uint32_t need)
 	struct topics_part *p = &t->parts[part];
 	uint32_t cap = topics_next_capacity(p->text_live, need), len = 0, size;
 	uint32_t i = part * PART_TOPICS, end = i + PART_TOPICS;
-	uint8_t *text = cap == 0 ? NULL : malloc(cap);
+	uint8_t *text = cap == 0 ? NULL : xmalloc(cap);
 
 	if (text == NULL)
 		return (-1);

@@ -5,6 +5,8 @@
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 static struct bk_bytes
@@ -15,10 +17,10 @@ text_of(const void *owner, uint32_t kind)
 	return (intern_text(t->names, t->kinds[kind].name));
 }
 
-int
+void
 topics_init_prefs(struct topics *t, const uint8_t key[16])
 {
-	return (table_init(&t->kinds_table, 1, key, text_of, t));
+	table_init(&t->kinds_table, 1, key, text_of, t);
 }
 
 void
@@ -38,9 +40,7 @@ grow(struct topics *t)
 
 	if (n > PREFS_MAX)
 		return (-1);
-	grown = realloc(t->kinds, n * sizeof(*grown));
-	if (grown == NULL)
-		return (-1);
+	grown = xrealloc(t->kinds, n * sizeof(*grown));
 	for (uint32_t i = n - 1; i >= t->nkinds && i > 0; i--) {
 		grown[i] = (struct prefs_kind){.name = t->free_kind};
 		t->free_kind = i;
@@ -57,16 +57,11 @@ add(struct topics *t, struct bk_bytes prefs)
 
 	if (t->free_kind == 0 && grow(t) == -1)
 		return (-1);
-	if ((name = intern_string(t->names, prefs)) == 0)
-		return (-1);
+	name = intern_string(t->names, prefs);
 	kind = t->free_kind;
 	next = t->kinds[kind].name;
 	t->kinds[kind] = (struct prefs_kind){.name = name, .uses = 1};
-	if (table_add(&t->kinds_table, prefs, kind) == -1) {
-		t->kinds[kind] = (struct prefs_kind){.name = next};
-		intern_unref(t->names, name);
-		return (-1);
-	}
+	table_add(&t->kinds_table, prefs, kind);
 	t->free_kind = next;
 	return ((int32_t)kind);
 }

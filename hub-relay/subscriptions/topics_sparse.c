@@ -5,11 +5,10 @@
  */
 #include "hub-relay/subscriptions/topics_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
-/* Make uthash report a failed allocation by setting the element's hh.tbl to
- * NULL, instead of exiting. */
-#define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
 /* This value in sub.consumed means that the consume position does not fit into
@@ -67,25 +66,18 @@ topics_drop_position(struct topics *t, uint32_t number, struct sub *s)
 	s->consumed = 0;
 }
 
-static int
+static void
 add_far(struct topics *t, uint32_t number, struct sub *s, uint64_t id)
 {
-	struct far_position *f = calloc(1, sizeof(*f));
+	struct far_position *f = xcalloc(1, sizeof(*f));
 
-	if (f == NULL)
-		return (-1);
 	f->key = (uint64_t)number << 32 | s->name;
 	f->id = id;
 	HASH_ADD(hh, t->far, key, sizeof(f->key), f);
-	if (f->hh.tbl == NULL) {
-		free(f);
-		return (-1);
-	}
 	s->consumed = FAR;
-	return (0);
 }
 
-int
+void
 topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
     uint64_t id)
 {
@@ -94,12 +86,13 @@ topics_set_consumed(struct topics *t, uint32_t number, struct sub *s,
 	if (id >= base && id - base < FAR) {
 		topics_drop_position(t, number, s);
 		s->consumed = (uint32_t)(id - base);
-		return (0);
+		return;
 	}
-	if (s->consumed != FAR)
-		return (add_far(t, number, s, id));
+	if (s->consumed != FAR) {
+		add_far(t, number, s, id);
+		return;
+	}
 	find_far(t, number, s)->id = id;
-	return (0);
 }
 
 /* Functions for the retention policies of topics. */
@@ -134,7 +127,7 @@ drop_policy(struct topics *t, uint32_t number)
 	t->items[number].has_policy = false;
 }
 
-int
+void
 topics_set_policy(struct topics *t, uint32_t number,
     const struct retention_policy *keep)
 {
@@ -142,23 +135,17 @@ topics_set_policy(struct topics *t, uint32_t number,
 
 	if (keep->age_ms == 0 && keep->bytes == 0 && keep->count == 0) {
 		drop_policy(t, number);
-		return (0);
+		return;
 	}
 	if (t->items[number].has_policy) {
 		find_policy(t, number)->keep = *keep;
-		return (0);
+		return;
 	}
-	if ((k = calloc(1, sizeof(*k))) == NULL)
-		return (-1);
+	k = xcalloc(1, sizeof(*k));
 	k->topic = number;
 	k->keep = *keep;
 	HASH_ADD(hh, t->policies, topic, sizeof(k->topic), k);
-	if (k->hh.tbl == NULL) {
-		free(k);
-		return (-1);
-	}
 	t->items[number].has_policy = true;
-	return (0);
 }
 
 /* Functions for the message ids that a topic skipped after log entries were
@@ -181,25 +168,19 @@ topics_skipped(const struct topics *t, uint32_t number)
 	return (s != NULL ? s->range : (struct bk_id_range){0, 0});
 }
 
-int
+void
 topics_skip(struct topics *t, uint32_t number, struct bk_id_range range)
 {
 	struct skipped_ids *s = find_skipped(t, number);
 
 	if (s != NULL) {
 		s->range.last = range.last;
-		return (0);
+		return;
 	}
-	if ((s = calloc(1, sizeof(*s))) == NULL)
-		return (-1);
+	s = xcalloc(1, sizeof(*s));
 	s->topic = number;
 	s->range = range;
 	HASH_ADD(hh, t->skipped, topic, sizeof(s->topic), s);
-	if (s->hh.tbl == NULL) {
-		free(s);
-		return (-1);
-	}
-	return (0);
 }
 
 void

@@ -9,6 +9,7 @@
 #include "hub-relay/subscriptions/topics_impl.h"
 
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -90,7 +91,7 @@ move_subs(struct topics *t, uint32_t part, uint32_t grows, uint32_t need)
 	struct topics_part *p = &t->parts[part];
 	uint32_t cap = topics_next_capacity(p->subs_live, need), len = 0;
 	uint32_t i = part * PART_TOPICS, end = i + PART_TOPICS;
-	struct sub *subs = cap == 0 ? NULL : malloc(cap * sizeof(*subs));
+	struct sub *subs = cap == 0 ? NULL : xmalloc(cap * sizeof(*subs));
 
 	if (subs == NULL)
 		return (-1);
@@ -162,10 +163,8 @@ topics_sub_put(struct topics *t, uint32_t number, uint32_t name,
 		memmove(s + 1, s, (topic->nsubs - i) * sizeof(*s));
 	*s = (struct sub){.name = name, .prefs = prefs};
 	topic->nsubs = (topic->nsubs + 1) & NSUBS_MAX;
-	if (topics_set_consumed(t, number, s, consumed) == 0)
-		return (s);
-	topics_sub_remove(t, number, name);
-	return (NULL);
+	topics_set_consumed(t, number, s, consumed);
+	return (s);
 }
 
 /* Update the position and preferences of an existing subscription. On failure,
@@ -174,10 +173,7 @@ static struct sub *
 update_sub(struct topics *t, uint32_t number, struct sub *s, uint64_t consumed,
     uint16_t prefs)
 {
-	if (topics_set_consumed(t, number, s, consumed) == -1) {
-		topics_prefs_unref(t, prefs);
-		return (NULL);
-	}
+	topics_set_consumed(t, number, s, consumed);
 	topics_prefs_unref(t, s->prefs);
 	s->prefs = prefs;
 	return (s);
@@ -191,8 +187,6 @@ topics_sub_add(struct topics *t, uint32_t number, struct bk_bytes name,
 	int32_t kind;
 	struct sub *s;
 
-	if (name_number == 0)
-		return (NULL);
 	if ((kind = topics_prefs_intern(t, prefs)) == -1) {
 		intern_unref(t->names, name_number);
 		return (NULL);

@@ -32,12 +32,13 @@ check_table(struct bk_bytes input)
 	struct bk_buf saved = {0};
 
 	(void)topics_add(topics, bk_text_bytes("t"), 0);
-	if (load(&t, topics, input) && t.n > 0 &&
-	    (delays_save(&t, 0, &saved) == -1 ||
-		!load(&again, topics, bk_buf_content(&saved)) ||
-		again.n != t.n ||
-		delays_earliest(&again) != delays_earliest(&t)))
-		abort();
+	if (load(&t, topics, input) && t.n > 0) {
+		delays_save(&t, 0, &saved);
+		if (!load(&again, topics, bk_buf_content(&saved)) ||
+		    again.n != t.n ||
+		    delays_earliest(&again) != delays_earliest(&t))
+			abort();
+	}
 	bk_buf_fini(&saved);
 	delays_fini(&again);
 	delays_fini(&t);

@@ -22,17 +22,21 @@ check(const struct record *r)
 
 	bk_buf_init(&out);
 	entry_head(head, 1, 0);
-	if (bk_buf_put(&out, head, sizeof(head)) != 0 ||
-	    record_put(r, &out) != 0 ||
-	    entry_open(&e,
-		(struct bk_bytes){bk_buf_head(&out), bk_buf_len(&out)}) !=
-		BK_OK ||
-	    entry_next(&e, &again) != BK_OK || again.type != r->type ||
-	    again.topic != r->topic || again.id != r->id ||
-	    again.name.len != r->name.len || again.body.len != r->body.len ||
-	    again.time_ms != r->time_ms || again.open != r->open ||
-	    entry_next(&e, &again) != BK_ENOENTRY)
+	if (bk_buf_put(&out, head, sizeof(head)) != 0) {
 		abort();
+	} else {
+		record_put(r, &out);
+		if (entry_open(&e,
+			(struct bk_bytes){bk_buf_head(&out),
+			    bk_buf_len(&out)}) != BK_OK ||
+		    entry_next(&e, &again) != BK_OK || again.type != r->type ||
+		    again.topic != r->topic || again.id != r->id ||
+		    again.name.len != r->name.len ||
+		    again.body.len != r->body.len ||
+		    again.time_ms != r->time_ms || again.open != r->open ||
+		    entry_next(&e, &again) != BK_ENOENTRY)
+			abort();
+	}
 	bk_buf_fini(&out);
 }
 
@@ -64,7 +68,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		while (entry_next(&e, &r) == BK_OK)
 			if (r.type == REC_MSG && entry_take_run(&e, &r, &run))
 				check_run(&r);
-	if (entry_unpack(&payload, &copy) && entry_open(&e, payload) == BK_OK)
+	entry_unpack(&payload, &copy);
+	if (entry_open(&e, payload) == BK_OK)
 		while (entry_next(&e, &r) == BK_OK)
 			check(&r);
 	free(copy);

@@ -34,8 +34,6 @@ state_init(struct state *s)
 	s->producers = producers_new();
 	s->loader =
 	    snapshot_loader_new(s->topics, s->producers, pass_over, NULL);
-	if (s->loader == NULL)
-		abort();
 }
 
 static void

@@ -42,7 +42,8 @@ check_table(struct bk_bytes data)
 		if (copy_table_find(&t, t.positions[i]) != (int64_t)i + 1)
 			abort();
 	bk_buf_init(&out);
-	if (copy_table_encode(&t, &out) != 0 || bk_buf_len(&out) != data.len ||
+	copy_table_encode(&t, &out);
+	if (bk_buf_len(&out) != data.len ||
 	    memcmp(bk_buf_head(&out) + 4, data.data + 4, data.len - 4) != 0)
 		abort();
 	bk_buf_fini(&out);

@@ -69,10 +69,6 @@ find_first_id(struct deferred *h)
 {
 	assert(h->for_first && h->walk == NULL);
 	h->walk = index_walk_new(h->s->index, h->deferral.topic, 0);
-	if (h->walk == NULL) {
-		deferred_refuse(h, bk_status_text(BK_ENOMEM));
-		return;
-	}
 	if (topics_has(h->s->topics, h->deferral.topic))
 		index_walk_limit(h->walk,
 		    watermark_oldest_id(h->s, h->deferral.topic,

@@ -15,6 +15,8 @@
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/shard/topics/shard_topics.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 struct search {
@@ -69,8 +71,8 @@ probe(struct search *q, uint64_t id)
 {
 	if (q->low >= q->high)
 		finish(q);
-	else if (lookup_start(&q->lookup, id) == -1)
-		fail(q, BK_ENOMEM);
+	else
+		lookup_start(&q->lookup, id);
 }
 
 /* A date in the future comes from a clock that has since been corrected. Replace it with
@@ -165,7 +167,7 @@ since_search(struct shard *s, struct client *c, const struct bk_hub_request *r,
 		defer_for_first_id(s, c, r, topic);
 		return;
 	}
-	q = calloc(1, sizeof(*q));
+	q = xcalloc(1, sizeof(*q));
 	if ((request = defer_for_job(s, c, r, search_free, q)) == NULL)
 		return;
 	*q = (struct search){

@@ -6,6 +6,7 @@
  */
 #include "hub-relay/shard/steer_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/index/lookup.h"
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/sharing/sharing.h"
@@ -178,7 +179,7 @@ put_message(struct page *p, const struct record *r)
 	if (p->omits_bodies &&
 	    bk_hub_message_decode(row.message, &m) == BK_OK) {
 		m.body.len = 0;
-		p->failed |= bk_hub_message_put(&m, &bodiless) == -1;
+		xcheck(bk_hub_message_put(&m, &bodiless));
 		row.message = bk_buf_content(&bodiless);
 	}
 	if (is_wanted)
@@ -201,9 +202,8 @@ proceed(struct page *p)
 
 	if (result.next != 0 && !is_full && !p->failed) {
 		p->reads++;
-		if (lookup_start(&p->lookup, result.next) == 0)
-			return;
-		p->failed = true;
+		lookup_start(&p->lookup, result.next);
+		return;
 	}
 	steer_respond(p->s, p->client, p->txn_id, p->failed ? NULL : &result);
 	deferred_free(p->request);
@@ -250,7 +250,7 @@ query_jobs(struct shard *s, struct client *c, const struct bk_hub_request *r)
 
 	if (steer_decode(s, c, r, &q, &m) == NULL)
 		return;
-	p = calloc(1, sizeof(*p));
+	p = xcalloc(1, sizeof(*p));
 	if ((request = defer_for_job(s, c, r, page_free, p)) == NULL)
 		return;
 	*p = (struct page){.s = s,
@@ -268,7 +268,8 @@ query_jobs(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		.arg = p},
 	    .deadline = bk_now(s->hub->runtime->env) + PAGE_TIME};
 	intern_ref(s->hub->names, m.subscriber);
-	p->failed = bk_id_set_add_list(&p->ids, q.ids) == -1;
+	xcheck(bk_id_set_add_list(&p->ids, q.ids));
+	p->failed = false;
 	if (refresh(p))
 		proceed(p);
 }

@@ -10,8 +10,8 @@
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/shard/topics/shard_topics.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "hub-relay/persistence/copy_table.h"
 
 #include <stdlib.h>
@@ -33,16 +33,15 @@ load_extra(void *arg, struct bk_bytes saved)
 	    index_load(s->index, (struct bk_bytes){at.p, bk_cursor_left(&at)}));
 }
 
-int
+void
 replay_begin(struct shard *s)
 {
 	struct replay *p = &s->replay;
 
 	s->marks.topics_valid = s->start.from;
 	if (s->start.snapshot.ledger == 0)
-		return (0);
+		return;
 	p->loader = snapshot_loader_new(s->topics, s->producers, load_extra, s);
-	return (p->loader == NULL ? -1 : 0);
 }
 
 void
@@ -55,20 +54,18 @@ replay_fini(struct shard *s)
 	s->replay = (struct replay){.loader = NULL};
 }
 
-static enum bk_status
+static void
 add_early(struct replay *p, const struct record *r,
     struct bk_shard_position pos)
 {
-	if (BK_ARRAY_RESERVE(p->early, p->size, p->n_early + 1) == -1)
-		return (BK_ENOMEM);
+	XARRAY_RESERVE(p->early, p->size, p->n_early + 1);
 	p->early[p->n_early++] =
 	    (struct early_message){r->topic, r->id, pos, r->body.len};
-	return (BK_OK);
 }
 
 /* Finish loading a snapshot. Index the messages that precede it in the log but
  * are missing from its index, and count the subscriptions. */
-static enum bk_status
+static void
 on_snapshot_loaded(struct shard *s)
 {
 	struct replay *p = &s->replay;
@@ -80,15 +77,12 @@ on_snapshot_loaded(struct shard *s)
 	p->loader = NULL;
 	for (e = p->early; e < p->early + p->n_early; e++)
 		if (topics_has(s->topics, e->topic) &&
-		    pos_compare(e->pos, indexed) > 0 &&
-		    index_add(s->index, e->topic, e->id, e->pos, e->bytes) ==
-			-1)
-			return (BK_ENOMEM);
+		    pos_compare(e->pos, indexed) > 0)
+			index_add(s->index, e->topic, e->id, e->pos, e->bytes);
 	s->subscriptions = 0;
 	for (i = topics_next(s->topics, 0); i != TOPIC_NONE;
 	     i = topics_next(s->topics, i + 1))
 		s->subscriptions += topics_at(s->topics, i)->nsubs;
-	return (BK_OK);
 }
 
 static enum bk_status
@@ -99,15 +93,21 @@ apply_before_snapshot(struct shard *s, const struct record *r,
 
 	if (r->type == REC_MSG) {
 		s->observer->replay_skipped(s->observer_arg, pos);
-		return (add_early(&s->replay, r, pos));
+		add_early(&s->replay, r, pos);
+		return (BK_OK);
 	}
-	if (r->type == REC_DELAY)
-		return (delay_log_replay_early(s, r, pos));
+	if (r->type == REC_DELAY) {
+		delay_log_replay_early(s, r, pos);
+		return (BK_OK);
+	}
 	if (r->type != REC_SNAP || pos_compare(pos, s->start.snapshot) < 0)
 		return (BK_OK);
 	s->checkpoint.size += r->body.len;
 	status = snapshot_load(s->replay.loader, r);
-	return (status == BK_OK && r->last ? on_snapshot_loaded(s) : status);
+	if (status != BK_OK || !r->last)
+		return (status);
+	on_snapshot_loaded(s);
+	return (BK_OK);
 }
 
 static void
@@ -129,9 +129,10 @@ set_sub(struct shard *s, const struct record *r)
 			return (BK_ENOMEM);
 		sub->tries = r->open;
 		s->subscriptions++;
-	} else if (topics_set_prefs(s->topics, sub, r->body) == -1 ||
-	    topics_set_consumed(s->topics, r->topic, sub, r->id) == -1) {
-		return (BK_ENOMEM);
+	} else {
+		if (topics_set_prefs(s->topics, sub, r->body) == -1)
+			return (BK_ENOMEM);
+		topics_set_consumed(s->topics, r->topic, sub, r->id);
 	}
 	set_open(sub, r->open);
 	return (BK_OK);
@@ -154,10 +155,10 @@ change_sub(struct shard *s, const struct record *r)
 	} else if (r->type == REC_OPEN) {
 		set_open(sub, r->open);
 		sub->tries = (uint8_t)r->tries;
-		return (job_log_replay_tries(s, r, sub));
+		job_log_replay_tries(s, r, sub);
+		return (BK_OK);
 	} else {
-		if (topics_set_consumed(s->topics, r->topic, sub, r->id) == -1)
-			return (BK_ENOMEM);
+		topics_set_consumed(s->topics, r->topic, sub, r->id);
 		sub->tries = (sub->flags & SUB_OPEN) != 0;
 		if ((l = shard_jobs(s, r->topic, name)) != NULL) {
 			l->frontier = 0;
@@ -192,24 +193,22 @@ apply_message(struct shard *s, const struct record *r,
 	topics_at(s->topics, r->topic)->last = r->id;
 	if (r->time_ms > s->replay.latest_ms)
 		s->replay.latest_ms = r->time_ms;
-	if (index_add(s->index, r->topic, r->id, pos, r->body.len) == -1 ||
-	    record_origin(s, r, pos) == -1 ||
-	    (topics_at(s->topics, r->topic)->has_policy &&
-		retention_record(s->retention, r->topic, r->id, r->time_ms,
-		    r->body.len) == -1))
+	index_add(s->index, r->topic, r->id, pos, r->body.len);
+	if (record_origin(s, r, pos) == -1)
 		return (BK_ENOMEM);
+	if (topics_at(s->topics, r->topic)->has_policy)
+		retention_record(s->retention, r->topic, r->id, r->time_ms,
+		    r->body.len);
 	return (BK_OK);
 }
 
-static enum bk_status
+static void
 apply_policy(struct shard *s, const struct record *r)
 {
 	struct retention_policy keep = {r->keep_age_ms, r->keep_bytes,
 	    r->keep_count};
 
-	return (topics_set_policy(s->topics, r->topic, &keep) == -1 ?
-		BK_ENOMEM :
-		BK_OK);
+	topics_set_policy(s->topics, r->topic, &keep);
 }
 
 static bool
@@ -233,11 +232,13 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 		/* Only the snapshot that the replay started from is loaded.
 		 * Skip the pieces of any later one. */
 		return (BK_OK);
-	if (r->type == REC_TOPIC)
-		return (topics_put(s->topics, r->topic, r->name, r->id) == -1 ||
-			    match_topic(s, r->topic) == -1 ?
-			BK_ENOMEM :
-			apply_policy(s, r));
+	if (r->type == REC_TOPIC) {
+		if (topics_put(s->topics, r->topic, r->name, r->id) == -1 ||
+		    match_topic(s, r->topic) == -1)
+			return (BK_ENOMEM);
+		apply_policy(s, r);
+		return (BK_OK);
+	}
 	if (r->type == REC_JOBS)
 		return (job_log_replay(s, r));
 	if (r->type == REC_PATTERN)
@@ -274,7 +275,8 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 	case REC_CANCEL:
 		return (delay_log_cancel(s, r, &(uint64_t){0}));
 	case REC_KEEP:
-		return (apply_policy(s, r));
+		apply_policy(s, r);
+		return (BK_OK);
 	default:
 		return (BK_EBADMETA);
 	}

@@ -25,9 +25,8 @@ void salvage_warn(struct shard *s, struct client *c,
 
 /* replay.c */
 
-/* Prepare a replay, before its first entry. Return 0, or -1 when out of
- * memory. */
-int replay_begin(struct shard *s);
+/* Prepare a replay, before its first entry. */
+void replay_begin(struct shard *s);
 void replay_entry(void *arg, const struct log_entry *entry);
 /* Finish the replay and return its result. LOG_LOST means that the snapshot
  * could not be loaded completely because log entries are lost. */

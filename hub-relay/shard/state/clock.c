@@ -7,6 +7,7 @@
  * which may be wrong and therefore makes no message older.
  */
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "client/clock/age_clock.h"
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/sharing/sharing.h"
@@ -29,17 +30,16 @@ shard_clock_set_ms(const struct shard *s)
 	return (s->set_ms);
 }
 
-bool
+void
 shard_start_clock(struct shard *s)
 {
 	int64_t offset = claim_clock_offset(s->claim);
 
-	s->timeline = bk_timeline_copy(&s->hub->timeline);
+	s->timeline = xnonnull(bk_timeline_copy(&s->hub->timeline));
 	s->gap_ms = s->hub->gap_ms;
 	s->ahead_ms = offset > 0 ? offset : 0;
 	s->set_ms = s->opened_ms = bk_wall_ms() + offset;
 	s->epoch_ms = s->opened_ms - bk_now(s->hub->runtime->env) / BK_MS;
-	return (s->timeline != NULL);
 }
 
 /* Move the clock, and keep the remaining delays and reservations of all jobs. */
@@ -82,20 +82,17 @@ shard_is_waking(const struct shard *s)
 }
 
 /* Add a jump to the timeline, which must grow first. Return false without memory. */
-static bool
+static void
 record_jump(struct shard *s, int64_t before_ms, int64_t after_ms)
 {
-	struct bk_timeline *larger = bk_timeline_copy(s->timeline);
+	struct bk_timeline *larger = xnonnull(bk_timeline_copy(s->timeline));
 
-	if (larger == NULL)
-		return (false);
 	bk_timeline_step(larger,
 	    (struct bk_clock_step){.before_ms = before_ms,
 		.after_ms = after_ms});
 	free(s->timeline);
 	s->timeline = larger;
 	s->gap_ms = 0;
-	return (true);
 }
 
 void
@@ -110,8 +107,7 @@ shard_follow_clock(struct shard *s, int64_t epoch_ms)
 		return;
 	before_ms = shard_clock_ms(s);
 	/* After a failure, the next comparison of the clocks tries again. */
-	if (!record_jump(s, before_ms, before_ms + step_ms))
-		return;
+	record_jump(s, before_ms, before_ms + step_ms);
 	move_clock(s, step_ms);
 	delays_follow_jump(&s->delays, step_ms);
 	s->jumped_ms += step_ms;

@@ -18,6 +18,7 @@
 #include "hub-relay/shard/deferred_impl.h"
 #include "hub-relay/shard/state/shard_state.h"
 
+#include "base/xalloc.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <assert.h>
@@ -53,8 +54,9 @@ deferred_new(struct shard *s, struct client *c, const struct bk_hub_request *r)
 {
 	struct deferred *h;
 
-	if (s->ndeferred >= DEFERRED_MAX || (h = calloc(1, sizeof(*h))) == NULL)
+	if (s->ndeferred >= DEFERRED_MAX)
 		return (NULL);
+	h = xcalloc(1, sizeof(*h));
 	if (bk_hub_request_encode(r, &h->frame) == -1) {
 		free(h);
 		return (NULL);
@@ -141,9 +143,9 @@ reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 	if (now >= s->reserved_until)
 		bk_hub_table_fini(&s->reservations);
 	s->reserved_until = now + RECONNECT_TIME;
-	if ((slot = bk_hub_table_find(&s->reservations, key, NULL)) != NULL ||
-	    (slot = bk_hub_table_add(&s->reservations, key)) != NULL)
-		slot->value = (uint64_t)s->reserved_until;
+	if ((slot = bk_hub_table_find(&s->reservations, key, NULL)) == NULL)
+		slot = xnonnull(bk_hub_table_add(&s->reservations, key));
+	slot->value = (uint64_t)s->reserved_until;
 }
 
 bool

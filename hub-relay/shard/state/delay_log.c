@@ -1,7 +1,7 @@
 /* delay_log.c - logs and replays delayed messages and their cancellation. */
 #include "hub-relay/shard/state/shard_state.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "hub-relay/core/key_id.h"
 #include "hub-relay/delays/codec.h"
 #include "wire/hedwig/hedwig_unique.h"
@@ -40,18 +40,16 @@ delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
 {
 	const struct bk_region *self = &s->hub->region;
 	struct bk_hub_message keyed = *m;
-	int rc;
 
 	r->type = REC_DELAY;
 	r->id = s->delays.last_id + 1;
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	rc = key_id_assign(key_range_of(KEY_OF_DELAY_ID,
-			       bk_text_bytes(self->name), self->restore_id),
+	key_id_assign(key_range_of(KEY_OF_DELAY_ID, bk_text_bytes(self->name),
+			  self->restore_id),
 	    r->id, &keyed, &s->scratch2);
-	if (rc == 0)
-		rc = delay_body_put(due, &keyed, &s->scratch);
+	delay_body_put(due, &keyed, &s->scratch);
 	r->body = bk_buf_content(&s->scratch);
-	if (rc == 0 && add(s, r, due, r->time_ms) == 0 && shard_put(s, r) != 0)
+	if (add(s, r, due, r->time_ms) == 0 && shard_put(s, r) != 0)
 		return (0);
 	shard_fail(s, BK_ENOMEM);
 	return (-1);
@@ -71,16 +69,14 @@ delay_log_cancel(struct shard *s, const struct record *r, uint64_t *n)
 	return (BK_OK);
 }
 
-enum bk_status
+void
 delay_log_replay_early(struct shard *s, const struct record *r,
     struct bk_shard_position pos)
 {
 	struct replay *p = &s->replay;
 
-	if (BK_ARRAY_GROW(p->early_delays, p->n_early_delays) == -1)
-		return (BK_ENOMEM);
+	XARRAY_GROW(p->early_delays, p->n_early_delays);
 	p->early_delays[p->n_early_delays++] = (struct early_delay){r->id, pos};
-	return (BK_OK);
 }
 
 /* Include the newest message in the downtime, if that covers all earlier ones. They share

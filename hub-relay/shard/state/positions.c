@@ -9,8 +9,8 @@
  */
 #include "hub-relay/shard/state/shard_state.h"
 
-#include "base/array.h"
 #include "base/ring.h"
+#include "base/xalloc.h"
 #include "hub-relay/sharing/sharing.h"
 
 #include <assert.h>
@@ -43,10 +43,7 @@ mark_dirty(struct shard *s, struct sub *sub, struct sub_key m)
 
 	if ((sub->flags & SUB_DIRTY) != 0)
 		return;
-	if (BK_ARRAY_RESERVE(p->moved, p->moved_size, p->nmoved + 1) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return;
-	}
+	XARRAY_RESERVE(p->moved, p->moved_size, p->nmoved + 1);
 	sub->flags |= SUB_DIRTY;
 	p->moved[p->nmoved++] = m;
 }
@@ -72,12 +69,8 @@ add_pending(struct shard *s, uint64_t ticket, struct sub_key m,
 
 	assert(ticket <= log_tickets(s->log));
 	if (p->n == p->size) {
-		ring = bk_ring_grow(p->ring, sizeof(*ring), &p->first, &p->size,
-		    FIRST_SIZE);
-		if (ring == NULL) {
-			shard_fail(s, BK_ENOMEM);
-			return;
-		}
+		ring = xnonnull(bk_ring_grow(p->ring, sizeof(*ring), &p->first,
+		    &p->size, FIRST_SIZE));
 		p->ring = ring;
 	}
 	if (p->n == 0)
@@ -98,9 +91,8 @@ advance(struct shard *s, struct sub_key m, struct sub *sub, uint64_t id)
 	id = jobs_next_unfinished(l, (id > before ? id : before) + 1) - 1;
 	if (l != NULL)
 		jobs_prune(l, id);
-	if (id > before &&
-	    topics_set_consumed(s->topics, m.topic, sub, id) == -1)
-		shard_fail(s, BK_ENOMEM);
+	if (id > before)
+		topics_set_consumed(s->topics, m.topic, sub, id);
 	/* The list will forget the skipped ids, so delivery must pass them now. */
 	if (id > before && l != NULL && l->skipped.n > 0 &&
 	    (a = position_attachment(s, m)) != NULL)
@@ -196,10 +188,7 @@ position_set(struct shard *s, uint32_t topic, struct sub *sub, uint64_t id,
 		jobs_end_delays(l);
 	if (l != NULL && id < topics_consumed(s->topics, topic, sub))
 		jobs_rewind(l, frontier);
-	if (topics_set_consumed(s->topics, topic, sub, id) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return;
-	}
+	topics_set_consumed(s->topics, topic, sub, id);
 	(void)advance(s, m, sub, id);
 	sub->tries = 0;
 	(void)put_position(s, m, sub);
@@ -228,10 +217,7 @@ position_skip(struct shard *s, struct sub_key m, struct bk_id_range ids)
 	struct job_list *l =
 	    jobs_open(topics_jobs(s->topics), m.topic, m.subscriber);
 
-	if (l == NULL || jobs_skip(l, ids) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return;
-	}
+	jobs_skip(l, ids);
 	if (a != NULL)
 		deliver_finished(a, 0);
 	position_advance(s, m, a, a != NULL ? deliver_position(a) : 0);

@@ -9,6 +9,7 @@
 #include "hub-relay/shard/state/shard_state.h"
 
 #include "base/ring.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -62,13 +63,9 @@ push(struct shard *s, struct client *c, uint64_t txn_id, uint64_t what)
 	struct response_queue *q = &s->responses;
 
 	if (q->n == q->size) {
-		struct response *ring = bk_ring_grow(q->ring, sizeof(*ring),
-		    &q->first, &q->size, FIRST_SIZE);
+		struct response *ring = xnonnull(bk_ring_grow(q->ring,
+		    sizeof(*ring), &q->first, &q->size, FIRST_SIZE));
 
-		if (ring == NULL) {
-			shard_fail(s, BK_ENOMEM);
-			return;
-		}
 		q->ring = ring;
 	}
 	q->ring[(q->first + q->n++) & (q->size - 1)] =
@@ -149,10 +146,8 @@ send_frame(struct shard *s, struct client *c, size_t len)
 
 	assert(len <= bk_buf_len(frames));
 	if (out != NULL) {
-		if (bk_buf_put(out, bk_buf_head(frames), len) == -1)
-			client_end(c, "out of memory");
-		else
-			client_flush(c);
+		xbuf_put(out, bk_buf_head(frames), len);
+		client_flush(c);
 	}
 	bk_buf_consume(frames, len);
 }

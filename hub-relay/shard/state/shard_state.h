@@ -20,7 +20,7 @@ void shard_forget_topic(struct shard *s, uint32_t topic);
 /* clock.c */
 
 /* Return false if there is not enough memory. */
-bool shard_start_clock(struct shard *s);
+void shard_start_clock(struct shard *s);
 /* Convert a date that any owner of the shard gave to the present clock. Only the time
  * that is known to have passed lies between the result and now. */
 int64_t shard_convert_date(const struct shard *s, int64_t date_ms);
@@ -96,7 +96,7 @@ void job_log_changes(struct shard *s, struct job_list *l);
 void job_log_save(struct shard *s);
 /* Replay a REC_JOBS, or the try count in a REC_OPEN. */
 enum bk_status job_log_replay(struct shard *s, const struct record *r);
-enum bk_status job_log_replay_tries(struct shard *s, const struct record *r,
+void job_log_replay_tries(struct shard *s, const struct record *r,
     const struct sub *sub);
 /* Complete the job lists after a replay. */
 void job_log_replayed(struct shard *s);

@@ -37,9 +37,9 @@ forbid(const struct match_query *q, struct bk_bytes glob)
 }
 
 /* Restrict the requested glob to the topics that the client may read. For each
- * subscribe permission of the client, add to q->allowed a pattern that combines
- * the glob with that permission. Return false when out of memory. */
-static bool
+ * subscribe permission of the client, add to q->allowed a pattern that combines the
+ * glob with that permission. */
+static void
 limit_to_rights(struct match_query *q)
 {
 	struct bk_bytes grant;
@@ -51,12 +51,10 @@ limit_to_rights(struct match_query *q)
 		grant = bk_text_bytes(text);
 		if (!pattern_text_valid(grant))
 			continue;
-		if ((p = pattern_add(&q->allowed, q->glob, grant)) == NULL)
-			return (false);
+		p = pattern_add(&q->allowed, q->glob, grant);
 		if (pattern_is_empty(p))
 			pattern_free(p);
 	}
-	return (true);
 }
 
 /* Return true if a stored pattern has the query's subscriber and glob. */
@@ -206,10 +204,7 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 		return (true);
 	if (p != NULL)
 		old = match_prefs(s, p);
-	if (!prefs_merge(s, old, &q->m.prefs, p == NULL, &merged)) {
-		refuse(q, BK_HUB_DOWN, "the hub is out of memory");
-		return (false);
-	}
+	prefs_merge(s, old, &q->m.prefs, p == NULL, &merged);
 	if (p != NULL && bk_bytes_equal(bk_buf_content(&s->scratch), old))
 		return (true);
 	if (!bk_hub_prefs_fit(&merged))
@@ -274,9 +269,8 @@ match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		return;
 	}
 	q.subscriber = intern_string(s->hub->names, q.m.subscriber);
-	if (q.subscriber == 0 || !limit_to_rights(&q))
-		refuse(&q, BK_HUB_DOWN, "the hub is out of memory");
-	else if (LIST_EMPTY(&q.allowed))
+	limit_to_rights(&q);
+	if (LIST_EMPTY(&q.allowed))
 		forbid(&q, q.glob);
 	else if (q.m.prefs.has_filter && !filter_known(q.m.prefs.filter))
 		refuse(&q, BK_HUB_BAD_FILTER,
@@ -290,6 +284,5 @@ match_serve(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    ((q.m.flags & BK_MATCH_LIVE) != 0 || store(&q)))
 		watch_respond(&q);
 	patterns_fini(&q.allowed);
-	if (q.subscriber != 0)
-		intern_unref(s->hub->names, q.subscriber);
+	intern_unref(s->hub->names, q.subscriber);
 }

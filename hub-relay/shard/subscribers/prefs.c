@@ -6,6 +6,8 @@
  */
 #include "hub-relay/shard/subscribers/shard_subscribers.h"
 
+#include "base/xalloc.h"
+
 /* The smallest delivery window (limit on unconsumed messages) for Apache's
  * client. That client sends a CONSUME only for every fifth message, so a
  * smaller window would stall it. */
@@ -26,7 +28,7 @@ map_has(struct bk_bytes map, struct bk_bytes key)
 
 /* Append the merged options to `out`: first those of `old` whose keys are not
  * in `given`, and then all of `given`. */
-static int
+static void
 merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 {
 	struct bk_bytes k, v;
@@ -34,9 +36,9 @@ merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 
 	bk_cursor_init(&at, old.data, old.len);
 	while (bk_hub_map_next(&at, &k, &v))
-		if (!map_has(given, k) && bk_hub_map_put(out, k, v) == -1)
-			return (-1);
-	return (bk_buf_put(out, given.data, given.len));
+		if (!map_has(given, k))
+			xcheck(bk_hub_map_put(out, k, v));
+	xbuf_put(out, given.data, given.len);
 }
 
 bool
@@ -51,9 +53,7 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 		if (!merged->has_options)
 			merged->options.len = 0;
-		if (merge_options(merged->options, given->options,
-			&s->scratch2) == -1)
-			return (false);
+		merge_options(merged->options, given->options, &s->scratch2);
 		merged->has_options = true;
 		merged->options = bk_buf_content(&s->scratch2);
 	}
@@ -82,7 +82,8 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 	if (creates || (given->sets_encrypted && !ignores_mark))
 		merged->is_encrypted = given->is_encrypted;
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	return (bk_hub_prefs_put(merged, &s->scratch) == 0);
+	xcheck(bk_hub_prefs_put(merged, &s->scratch));
+	return (true);
 }
 
 void
@@ -109,8 +110,7 @@ prefs_store(struct shard *s, uint32_t topic, struct sub *sub,
 	    .open = (sub->flags & SUB_OPEN) != 0};
 
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
-	if (bk_hub_prefs_put(prefs, &s->scratch) == -1)
-		return (false);
+	xcheck(bk_hub_prefs_put(prefs, &s->scratch));
 	r.body = bk_buf_content(&s->scratch);
 	if (bk_bytes_equal(r.body, topics_prefs(s->topics, sub)))
 		return (true);

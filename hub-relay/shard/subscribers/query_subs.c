@@ -16,6 +16,8 @@
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/shard/subscribers/shard_subscribers.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +73,7 @@ respond(struct page *p)
 	while (bk_hub_sub_state_next(&c, &row)) {
 		if (row.oldest_ms != 0)
 			row.oldest_ms = p->times[row.oldest_ms - 1];
-		p->failed |= bk_hub_sub_state_put(&row, &rows) == -1;
+		xcheck(bk_hub_sub_state_put(&row, &rows));
 	}
 	page.names = bk_buf_content(&rows);
 	if (page.next == 0 && page.shard + 1 < p->s->hub->region.nshards) {
@@ -121,10 +123,8 @@ request_time(struct page *p, uint32_t topic, uint64_t id)
 	    .topic = topic,
 	    .done = on_lookup,
 	    .arg = p};
-	if (lookup_start(l, id) == 0)
-		p->pending++;
-	else
-		p->failed = true;
+	lookup_start(l, id);
+	p->pending++;
 	return ((int64_t)p->nlookups);
 }
 
@@ -164,7 +164,7 @@ put_topic(struct page *p, uint32_t topic, uint32_t i)
 		row.oldest_ms = row.lag > 0 ?
 		    request_time(p, topic, backlog_next(&b, 0)) :
 		    0;
-		p->failed |= bk_hub_sub_state_put(&row, &p->rows) == -1;
+		xcheck(bk_hub_sub_state_put(&row, &p->rows));
 	}
 	return (true);
 }
@@ -211,7 +211,7 @@ put_patterns(struct page *p, uint64_t skip)
 		p->failed |= bk_hub_prefs_decode(match_prefs(s, pattern),
 				 &row.prefs) != BK_OK;
 		row.connected = watch_is_connected(s, pattern);
-		p->failed |= bk_hub_sub_state_put(&row, &p->rows) == -1;
+		xcheck(bk_hub_sub_state_put(&row, &p->rows));
 	}
 	return (true);
 }
@@ -220,7 +220,7 @@ void
 query_subscriptions(struct shard *s, struct client *c,
     const struct bk_hub_request *r)
 {
-	struct page *p = calloc(1, sizeof(*p));
+	struct page *p = xcalloc(1, sizeof(*p));
 	struct deferred *request = defer_for_job(s, c, r, page_free, p);
 
 	if (request == NULL)

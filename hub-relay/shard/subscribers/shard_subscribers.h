@@ -11,9 +11,8 @@
  * set p->is_native, which is false for Apache's client. */
 void prefs_apply(const struct bk_hub_prefs *prefs,
     const struct bk_hub_prefs *given, struct attachment_params *p);
-/* Merge the given preferences into the old ones, and encode the result in
- * s->scratch. `creates` is true if the request creates the subscription or pattern.
- * Return false when out of memory. */
+/* Merge the given preferences into the old ones, and encode the result in s->scratch.
+ * `creates` is true if the request creates the subscription or pattern. */
 bool prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, bool creates,
     struct bk_hub_prefs *merged);
@@ -33,7 +32,8 @@ bool may_join(const struct shard *s, const struct bk_hub_request *r,
 
 /* limit.c; each function returns false after responding with an error. */
 
-/* Check the limit per topic of a SUBSCRIBE. `sub` is the existing subscription, or NULL. */
+/* Check the limit per topic of a SUBSCRIBE. `sub` is the existing subscription, or
+ * NULL. */
 bool limit_admits(struct shard *s, struct client *c,
     const struct bk_hub_request *r, uint32_t topic, const struct sub *sub);
 /* Check a query's limit against its pattern, which may be NULL, and against its topics. */

@@ -1,4 +1,5 @@
-/* subscribe_apply.c - logs an accepted SUBSCRIBE, responds to it, and attaches its subscriber. */
+/* subscribe_apply.c - logs an accepted SUBSCRIBE, responds to it, and attaches its
+ * subscriber. */
 #include "hub-relay/shard/jobs/shard_jobs.h"
 #include "hub-relay/shard/steer_impl.h"
 #include "hub-relay/shard/subscribers/subscribe_impl.h"
@@ -6,10 +7,10 @@
 
 #include <assert.h>
 
-/* Merge the request's preferences into the stored ones, and set *prefs to the
- * result, which points into the shard's scratch buffer. Set *same to true if
- * nothing changed. Return false when out of memory. */
-static bool
+/* Merge the request's preferences into the stored ones, and set *prefs to the result,
+ * which points into the shard's scratch buffer. Set *same to true if nothing changed.
+ */
+static void
 merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 {
 	struct bk_bytes old = {NULL, 0};
@@ -17,11 +18,9 @@ merge_prefs(const struct request *q, struct bk_bytes *prefs, bool *same)
 
 	if (q->sub != NULL)
 		old = topics_prefs(q->s->topics, q->sub);
-	if (!prefs_merge(q->s, old, &q->r->prefs, q->sub == NULL, &merged))
-		return (false);
+	prefs_merge(q->s, old, &q->r->prefs, q->sub == NULL, &merged);
 	*prefs = bk_buf_content(&q->s->scratch);
 	*same = bk_bytes_equal(*prefs, old);
-	return (true);
 }
 
 bool
@@ -32,9 +31,14 @@ subscribe_needs_write(const struct request *q)
 
 	if (q->topic == TOPIC_NONE)
 		return (true);
-	return (!q->is_transient &&
-	    (q->sub == NULL || q->r->seek != BK_SEEK_NONE ||
-		!merge_prefs(q, &prefs, &same) || !same));
+	if (!q->is_transient) {
+		if (q->sub == NULL || q->r->seek != BK_SEEK_NONE)
+			return (true);
+		merge_prefs(q, &prefs, &same);
+		if (!same)
+			return (true);
+	}
+	return (false);
 }
 
 /* Create or update the subscription, and append the change to the shard's log.
@@ -52,8 +56,7 @@ store(struct request *q)
 	bool same, seeks = q->r->seek != BK_SEEK_NONE;
 
 	assert(q->topic != TOPIC_NONE && !q->is_transient);
-	if (!merge_prefs(q, &prefs, &same))
-		return (false);
+	merge_prefs(q, &prefs, &same);
 	r.body = prefs;
 	if (q->sub == NULL) {
 		/* Only a seek can keep a subscription from expecting deleted
@@ -187,10 +190,9 @@ start_attachment(const struct request *q, const struct bk_hub_prefs *prefs,
 		p.client = pool_with(q->c, p.client_id, NULL);
 		p.client_id = p.window = 0;
 	}
-	if (p.client == NULL ||
-	    (p.subscriber =
-		    intern_string(q->s->hub->names, q->r->subscriber)) == 0)
+	if (p.client == NULL)
 		return (false);
+	p.subscriber = intern_string(q->s->hub->names, q->r->subscriber);
 	a = deliver_attach(q->s->deliver, &p);
 	intern_unref(q->s->hub->names, p.subscriber);
 	if (a == NULL)

@@ -12,9 +12,12 @@ has_too_many_options(const struct request *q)
 	struct bk_bytes old = topics_prefs(q->s->topics, q->sub);
 	struct bk_hub_prefs merged;
 
-	return (old.len + q->r->prefs.options.len > BK_HUB_PREFS_MAX &&
-	    prefs_merge(q->s, old, &q->r->prefs, false, &merged) &&
-	    !bk_hub_prefs_fit(&merged));
+	if (old.len + q->r->prefs.options.len > BK_HUB_PREFS_MAX) {
+		prefs_merge(q->s, old, &q->r->prefs, false, &merged);
+		if (!bk_hub_prefs_fit(&merged))
+			return (true);
+	}
+	return (false);
 }
 
 /* Return true if the subscriber is a hub of a configured remote region that

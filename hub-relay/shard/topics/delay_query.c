@@ -1,6 +1,7 @@
 /* delay_query.c - serves the requests that list and cancel delayed messages. */
 #include "hub-relay/shard/state/shard_state.h"
 
+#include "base/xalloc.h"
 #include "hub-relay/delays/fetch.h"
 #include "wire/hedwig/hedwig_delay.h"
 
@@ -27,8 +28,8 @@ listing_free(void *arg)
 }
 
 /* Encode as many of the fetched messages as fit into a response, and set *last to the
- * id after which the next page starts. Return 0, or -1 when out of memory. */
-static int
+ * id after which the next page starts. */
+static void
 put_page(const struct listing *l, struct bk_buf *page, uint64_t *last)
 {
 	for (size_t i = 0; i < fetch_count(l->fetch);
@@ -46,10 +47,8 @@ put_page(const struct listing *l, struct bk_buf *page, uint64_t *last)
 		row.due_ms = d->due_ms;
 		row.message.has_id = true;
 		row.message.id = d->id;
-		if (bk_hub_delayed_put(&row, page) == -1)
-			return (-1);
+		xcheck(bk_hub_delayed_put(&row, page));
 	}
-	return (0);
 }
 
 static void
@@ -59,13 +58,9 @@ on_fetched(void *arg)
 	struct bk_hub_response response = {.txn_id = l->txn_id};
 	struct bk_buf page = {0};
 
-	if (put_page(l, &page, &response.last) == -1) {
-		client_respond_code(l->client, l->txn_id, BK_HUB_DOWN,
-		    NO_MEMORY);
-	} else {
-		response.result = bk_buf_content(&page);
-		respond_when_stored(l->s, l->client, &response);
-	}
+	put_page(l, &page, &response.last);
+	response.result = bk_buf_content(&page);
+	respond_when_stored(l->s, l->client, &response);
 	bk_buf_fini(&page);
 	deferred_free(l->request);
 }
@@ -86,17 +81,14 @@ static struct listing *
 listing_new(struct shard *s, size_t i)
 {
 	const struct delays *t = &s->delays;
-	struct listing *l = calloc(1, sizeof(*l));
+	struct listing *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL)
-		return (NULL);
 	l->s = s;
-	if ((l->fetch = fetch_new(s->log, on_fetched, l)) != NULL) {
-		while (i < t->nplaced && fetch_add(l->fetch, &t->items[i]))
-			i = next_of_topic(t, t->items[i].topic, i + 1);
-		if (fetch_count(l->fetch) > 0)
-			return (l);
-	}
+	l->fetch = fetch_new(s->log, on_fetched, l);
+	while (i < t->nplaced && fetch_add(l->fetch, &t->items[i]))
+		i = next_of_topic(t, t->items[i].topic, i + 1);
+	if (fetch_count(l->fetch) > 0)
+		return (l);
 	listing_free(l);
 	return (NULL);
 }

@@ -20,6 +20,8 @@
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/shard/topics/shard_topics.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* The shard abandons a deletion if the client does not repeat its request
@@ -116,8 +118,7 @@ await_regions(struct shard *s, uint32_t topic)
 	if (!remotes_any(s->hub->remotes))
 		return (BK_HUB_OK);
 	if (d == NULL) {
-		if ((d = calloc(1, sizeof(*d))) == NULL)
-			return (BK_HUB_DOWN);
+		d = xcalloc(1, sizeof(*d));
 		LIST_INSERT_HEAD(&s->deletions, d, next);
 		d->topic = topic;
 		begin_wait(s, d);

@@ -13,7 +13,7 @@
  */
 #include "hub-relay/shard/state/shard_state.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -124,12 +124,9 @@ send_page(struct shard *s, struct client *c, struct bk_hub_match_page *page,
 	struct bk_buf result = {0};
 
 	page->shard = claim_shard(s->claim);
-	if (bk_hub_match_page_put(page, &result) == 0) {
-		r->result = bk_buf_content(&result);
-		respond_when_stored(s, c, r);
-	} else {
-		client_end(c, "out of memory");
-	}
+	xcheck(bk_hub_match_page_put(page, &result));
+	r->result = bk_buf_content(&result);
+	respond_when_stored(s, c, r);
 	bk_buf_fini(&result);
 }
 
@@ -235,9 +232,9 @@ get_watcher(struct match_query *q)
 	if (old != NULL && old->client == q->c &&
 	    old->generation == q->m.generation)
 		return (old);
-	if ((old == NULL && s->matching.nwatchers >= PATTERNS_MAX) ||
-	    (w = malloc(sizeof(*w))) == NULL)
+	if ((old == NULL && s->matching.nwatchers >= PATTERNS_MAX))
 		return (NULL);
+	w = xmalloc(sizeof(*w));
 	*w = (struct watcher){.client = q->c,
 	    .id = q->m.id,
 	    .generation = q->m.generation,
@@ -263,60 +260,56 @@ get_watcher(struct match_query *q)
 
 /* Functions that list the topics that match a client's pattern. */
 
-/* Append a topic's name to `names` if the topic exists and matches. Return
- * false when out of memory. */
-static bool
+/* Append a topic's name to `names` if the topic exists and matches. */
+static void
 put_name(const struct shard *s, const struct pattern_list *allowed,
     uint32_t topic, struct bk_buf *names)
 {
 	struct bk_bytes name;
 
 	if (!topics_has(s->topics, topic))
-		return (true);
+		return;
 	name = topics_name(s->topics, topic);
-	return (!patterns_match(allowed, name) ||
-	    (bk_buf_put_u16(names, (uint16_t)name.len) == 0 &&
-		bk_buf_put(names, name.data, name.len) == 0));
+	if (patterns_match(allowed, name)) {
+		xbuf_put_u16(names, (uint16_t)name.len);
+		xbuf_put(names, name.data, name.len);
+	}
 }
 
-static bool
+static void
 list_existing(const struct shard *s, const struct pattern_list *allowed,
     uint32_t *cursor, struct bk_buf *names)
 {
 	for (size_t n = 0; *cursor != TOPIC_NONE && n < SCAN_MAX &&
 	     bk_buf_len(names) < PAGE_BYTES;
 	     n++) {
-		if (!put_name(s, allowed, *cursor, names))
-			return (false);
+		put_name(s, allowed, *cursor, names);
 		*cursor = topics_next(s->topics, *cursor + 1);
 	}
-	return (true);
 }
 
 /* Fill the next response page with topic names for a watching client. Newly
  * created topics come first, on pages marked BK_PAGE_NEW, which tell the client
  * to read them from their first message. Only then does the scan of all topics
  * continue, because it could list a new topic without that mark. */
-static bool
+static void
 list_watched(const struct shard *s, struct watcher *w,
     struct bk_hub_match_page *page, struct bk_buf *names)
 {
 	if (w->is_waiting) {
 		page->flags = BK_PAGE_BUSY;
-		return (true);
+		return;
 	}
 	if (w->nreported < w->ncreated)
 		page->flags = BK_PAGE_NEW;
-	else if (!list_existing(s, &w->allowed, &w->cursor, names))
-		return (false);
+	else
+		list_existing(s, &w->allowed, &w->cursor, names);
 	while (w->nreported < w->ncreated && bk_buf_len(names) < PAGE_BYTES)
-		if (!put_name(s, &w->allowed, w->created[w->nreported++].topic,
-			names))
-			return (false);
+		put_name(s, &w->allowed, w->created[w->nreported++].topic,
+		    names);
 	w->is_current = w->cursor == TOPIC_NONE && w->nreported == w->ncreated;
 	if (!w->is_current)
 		page->flags |= BK_PAGE_MORE;
-	return (true);
 }
 
 void
@@ -325,18 +318,17 @@ watch_respond(struct match_query *q)
 	struct bk_hub_match_page page = {.id = q->m.id};
 	struct bk_buf names = {0};
 	struct watcher *w;
-	bool ok;
 
 	if ((q->m.flags & BK_MATCH_WATCH) == 0) {
 		uint32_t cursor = (uint32_t)q->m.cursor;
 
-		ok = list_existing(q->s, &q->allowed, &cursor, &names);
+		list_existing(q->s, &q->allowed, &cursor, &names);
 		page.cursor = cursor;
 		page.flags = cursor != TOPIC_NONE ? BK_PAGE_MORE : 0;
 	} else if ((w = get_watcher(q)) != NULL) {
 		if (w->is_waiting)
 			acquire(q->s, w, (q->m.flags & BK_MATCH_FORCE) != 0);
-		ok = list_watched(q->s, w, &page, &names);
+		list_watched(q->s, w, &page, &names);
 	} else {
 		respond_code(q->s, q->c, q->txn_id, BK_HUB_DOWN,
 		    "cannot subscribe: too many clients are subscribed to "
@@ -344,15 +336,12 @@ watch_respond(struct match_query *q)
 		return;
 	}
 	page.names = bk_buf_content(&names);
-	if (ok)
-		send_page(q->s, q->c, &page,
-		    &(struct bk_hub_response){.txn_id = q->txn_id});
-	else
-		client_end(q->c, "out of memory");
+	send_page(q->s, q->c, &page,
+	    &(struct bk_hub_response){.txn_id = q->txn_id});
 	bk_buf_fini(&names);
 }
 
-int
+void
 watch_topic(struct shard *s, uint32_t topic)
 {
 	struct watcher *w;
@@ -361,9 +350,7 @@ watch_topic(struct shard *s, uint32_t topic)
 		if (w->is_waiting || client_is_gone(w->client) ||
 		    !patterns_match(&w->allowed, topics_name(s->topics, topic)))
 			continue;
-		if (BK_ARRAY_RESERVE(w->created, w->size, w->ncreated + 1) ==
-		    -1)
-			return (-1);
+		XARRAY_RESERVE(w->created, w->size, w->ncreated + 1);
 		w->created[w->ncreated++] =
 		    (struct new_topic){topics_at(s->topics, topic)->last + 1,
 			topic, s->ticks};
@@ -374,7 +361,6 @@ watch_topic(struct shard *s, uint32_t topic)
 		else if (w->is_current)
 			send_notice(s, w, BK_HUB_NO_EVENT);
 	}
-	return (0);
 }
 
 static bool

@@ -1,6 +1,7 @@
 /* pause_prefs.c - the pauses in the preferences of subscriptions and patterns. */
 #include "hub-relay/shard/topics/pause_prefs.h"
 
+#include "base/xalloc.h"
 #include "crypto/rights.h"
 
 #include <string.h>
@@ -24,24 +25,22 @@ pause_replace(const struct shard *s, uint16_t prefs, struct pause pause)
 	return (p);
 }
 
-static int
+static void
 put_text(struct bk_buf *out, const char *text)
 {
 	const size_t size = strlen(text) + 1;
 
-	return (bk_buf_put_varint(out, size) == 0 ?
-		bk_buf_put(out, text, size) :
-		-1);
+	xbuf_put_varint(out, size);
+	xbuf_put(out, text, size);
 }
 
-int
+void
 pause_part_put(struct bk_buf *out, const struct pause_part *p)
 {
-	bool ok = put_text(out, p->glob) == 0 && put_text(out, p->grant) == 0 &&
-	    bk_buf_put_varint(out, (uint64_t)p->pause.ms) == 0 &&
-	    bk_buf_put_varint(out, (uint64_t)p->pause.at_ms) == 0;
-
-	return (ok ? 0 : -1);
+	put_text(out, p->glob);
+	put_text(out, p->grant);
+	xbuf_put_varint(out, (uint64_t)p->pause.ms);
+	xbuf_put_varint(out, (uint64_t)p->pause.at_ms);
 }
 
 static const char *
@@ -110,10 +109,10 @@ pause_inherit(struct shard *s, uint32_t topic, uint32_t subscriber)
 	const struct bk_hub_prefs prefs =
 	    pause_replace(s, sub->prefs, inherited(s, topic, subscriber));
 	struct bk_buf encoded = {0};
-	int r = bk_hub_prefs_put(&prefs, &encoded);
+	int r = 0;
 
-	if (r == 0)
-		r = topics_set_prefs(s->topics, sub, bk_buf_content(&encoded));
+	xcheck(bk_hub_prefs_put(&prefs, &encoded));
+	r = topics_set_prefs(s->topics, sub, bk_buf_content(&encoded));
 	bk_buf_fini(&encoded);
 	return (r);
 }

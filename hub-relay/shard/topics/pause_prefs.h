@@ -24,12 +24,12 @@ struct pause pause_of(const struct shard *s, uint16_t prefs);
 /* Return the preferences with this pause as their only one. */
 struct bk_hub_prefs pause_replace(const struct shard *s, uint16_t prefs,
     struct pause pause);
-/* Return 0, or -1 when out of memory. */
-int pause_part_put(struct bk_buf *out, const struct pause_part *p);
+void pause_part_put(struct bk_buf *out, const struct pause_part *p);
 /* Iterate over a pattern's parts. They are valid until its preferences change. */
 struct bk_cursor pause_parts(const struct shard *s, const struct pattern *p);
 bool pause_part_next(struct bk_cursor *c, struct pause_part *p);
-/* Give a new subscription the pause of its patterns. Return 0, or -1 when out of memory. */
+/* Give a new subscription the pause of its patterns. Return 0, or -1 when out of
+ * memory. */
 int pause_inherit(struct shard *s, uint32_t topic, uint32_t subscriber);
 /* Return true if a new subscription would get the pause that this one has. */
 bool pause_is_inherited(const struct shard *s, uint32_t topic,

@@ -6,6 +6,8 @@
 #include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/shard/topics/shard_topics.h"
 
+#include "base/xalloc.h"
+
 #include <string.h>
 
 #define PAGE_BYTES 65536
@@ -46,9 +48,9 @@ put_subs(struct shard *s, uint32_t topic, bool *all)
 		    .connected = deliver_is_connected(s->deliver, topic, sub),
 		};
 		if (bk_hub_prefs_decode(topics_prefs(s->topics, sub),
-			&state.prefs) != BK_OK ||
-		    bk_hub_sub_state_put(&state, &s->scratch2) == -1)
+			&state.prefs) != BK_OK)
 			return (false);
+		xcheck(bk_hub_sub_state_put(&state, &s->scratch2));
 		if (bk_buf_len(&s->scratch2) > SUBS_MAX)
 			break;
 	}
@@ -107,16 +109,14 @@ query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	struct bk_hub_topics_page page = {.shard = claim_shard(s->claim)};
 	uint32_t topic = r->cursor == 0 ? 0 : (uint32_t)(r->cursor - 1);
 	struct bk_bytes name;
-	bool ok = true;
 
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	topic = topics_next(s->topics, topic);
-	while (ok && topic != TOPIC_NONE &&
-	    bk_buf_len(&s->scratch2) < PAGE_BYTES) {
+	while (topic != TOPIC_NONE && bk_buf_len(&s->scratch2) < PAGE_BYTES) {
 		name = topics_name(s->topics, topic);
-		ok = bk_buf_put_u16(&s->scratch2, (uint16_t)name.len) == 0 &&
-		    bk_buf_put(&s->scratch2, name.data, name.len) == 0;
+		xbuf_put_u16(&s->scratch2, (uint16_t)name.len);
+		xbuf_put(&s->scratch2, name.data, name.len);
 		topic = topics_next(s->topics, topic + 1);
 	}
 	if (topic != TOPIC_NONE) {
@@ -126,7 +126,7 @@ query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		page.next = 1;
 	}
 	page.names = bk_buf_content(&s->scratch2);
-	if (!ok || bk_hub_topics_page_put(&page, &s->scratch) == -1)
+	if (bk_hub_topics_page_put(&page, &s->scratch) == -1)
 		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
 	else
@@ -151,19 +151,22 @@ set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		return;
 	}
 	topic = shard_topic(s, r->topic);
-	if (topic == TOPIC_NONE ||
-	    topics_set_policy(s->topics, topic, &keep) == -1 ||
-	    retention_record(s->retention, topic,
-		topics_at(s->topics, topic)->last, shard_clock_ms(s),
-		0) == -1 ||
-	    shard_put(s,
-		&(struct record){.type = REC_KEEP,
-		    .topic = topic,
-		    .keep_age_ms = keep.age_ms,
-		    .keep_bytes = keep.bytes,
-		    .keep_count = keep.count}) == 0)
+	if (topic == TOPIC_NONE) {
 		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
-	else
-		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+	} else {
+		topics_set_policy(s->topics, topic, &keep);
+		retention_record(s->retention, topic,
+		    topics_at(s->topics, topic)->last, shard_clock_ms(s), 0);
+		if (shard_put(s,
+			&(struct record){.type = REC_KEEP,
+			    .topic = topic,
+			    .keep_age_ms = keep.age_ms,
+			    .keep_bytes = keep.bytes,
+			    .keep_count = keep.count}) == 0)
+			respond_code(s, c, r->txn_id, BK_HUB_DOWN,
+			    "the hub is out of memory");
+		else
+			respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+	}
 }

@@ -29,16 +29,15 @@ void watermark_put_holes(struct shard *s, uint32_t topic, uint64_t consumed,
  * Return the frontier for position_set(). */
 uint64_t watermark_avoid_holes(struct shard *s, struct sub_key m,
     uint64_t consumed);
-/* Determine the needed messages from the subscriptions' state in memory. Return 0,
- * or -1 when out of memory. */
-int watermarks_compute(struct shard *s);
+/* Determine the needed messages from the subscriptions' state in memory. */
+void watermarks_compute(struct shard *s);
 /*
  * Remember the last message id of a topic that is about to be removed. A new
  * topic may reuse the topic number, and the index would then list the old
  * messages under the new topic. The remembered id stops the new topic's
  * retention policy from keeping them.
  *
- * The id is not saved in snapshots, and is not remembered when out of memory.
+ * The id is not saved in snapshots.
  * Without it, the old messages take up space until the policy expires a message
  * of the new topic.
  */

@@ -52,9 +52,9 @@ write_snapshot(struct shard *s)
 	cp->size = 0;
 	cp->pos.ledger = 0;
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
-	if (retention_save(s->retention, &s->scratch2) == -1 ||
-	    delays_save(&s->delays, shard_clock_ms(s), &s->scratch2) == -1 ||
-	    index_save(s->index, &s->scratch2) == -1) {
+	retention_save(s->retention, &s->scratch2);
+	delays_save(&s->delays, shard_clock_ms(s), &s->scratch2);
+	if (index_save(s->index, &s->scratch2) == -1) {
 		shard_fail(s, BK_ENOMEM);
 		return;
 	}

@@ -138,10 +138,7 @@ begin_pass(struct shard *s, bool delete_only)
 	positions_apply_bounds(s);
 	positions_flush(s);
 	delays_purge(&s->delays);
-	if (watermarks_compute(s) == -1) {
-		step_failed(s, BK_ENOMEM);
-		return;
-	}
+	watermarks_compute(s);
 	c->ticket = log_tickets(s->log);
 	state = s->watermarks.hash ^ c->ticket << 1 ^ s->is_read_only ^
 	    (uint64_t)s->observer->retention_floor(s->observer_arg).ledger

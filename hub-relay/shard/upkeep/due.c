@@ -118,8 +118,7 @@ static void
 start_round(struct shard *s, int64_t now_ms)
 {
 	assert(s->due.fetch == NULL);
-	if ((s->due.fetch = fetch_new(s->log, finish_round, s)) == NULL)
-		return;
+	s->due.fetch = fetch_new(s->log, finish_round, s);
 	while (time_left(s, now_ms) <= 0 &&
 	    fetch_add(s->due.fetch, delays_first(&s->delays)))
 		delays_pop(&s->delays);

@@ -13,6 +13,8 @@
 #include "hub-relay/index/lookup.h"
 #include "hub-relay/shard/upkeep/shard_upkeep.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -136,9 +138,8 @@ add_sample(struct shard *s, struct sub_key m)
 		    p->samples[i].of.subscriber == m.subscriber)
 			return;
 	if (p->samples == NULL)
-		p->samples = calloc(SAMPLES_MAX, sizeof(*p->samples));
-	if (p->samples != NULL)
-		p->samples[p->n++] = (struct sample){.of = m};
+		p->samples = xcalloc(SAMPLES_MAX, sizeof(*p->samples));
+	p->samples[p->n++] = (struct sample){.of = m};
 }
 
 /* Return the next subscription in turn, or a zeroed key if there is none. */

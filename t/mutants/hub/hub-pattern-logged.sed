@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: all confirmed changes survive a crash
 # expect: the pattern exists
-/^\t\t(void)shard_put(s,$/,/);$/s/(void)shard_put(/(void)(/
+/^\t(void)shard_put(s,$/,/);$/s/(void)shard_put(/(void)(/

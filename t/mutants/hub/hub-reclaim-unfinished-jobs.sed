@@ -3,4 +3,4 @@
 # test: t/unit/hub/log/hub_needed.c
 # case: an unfinished job outlasts the finished ones that follow it
 # expect: the first job remains
-s/if (collect_jobs(s) == -1)/if (false)/
+s/^\tcollect_jobs(s);/\t(void)collect_jobs;/

@@ -371,8 +371,8 @@ test_oldest_end(void)
 		n = 1 + (seed >> 16) % 40;
 		if (seed >> 31 != 0)
 			jobs_finish(l, id, id);
-		else if (jobs_get(l, id) == NULL)
-			abort();
+		else
+			(void)jobs_get(l, id);
 		jobs_prune(l, step / 8);
 		end = jobs_oldest_end(l, n);
 		errors += end == UINT64_MAX ? count_up_to(l, end) >= n :

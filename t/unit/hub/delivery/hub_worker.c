@@ -106,8 +106,9 @@ main(void)
 	static struct topic a = {.session = &s, .base.sub = &first};
 	static struct topic b = {.session = &s, .base.sub = &second};
 
-	if ((hubs.loop = bk_loop_new()) == NULL || worker_start(&s) == -1)
+	if ((hubs.loop = bk_loop_new()) == NULL)
 		err(1, "worker");
+	worker_start(&s);
 
 	tap_case(
 	    "a message that arrives again after a reconnect is taken once");

@@ -21,8 +21,6 @@ add(struct cache *c, uint32_t entry)
 {
 	struct cached_entry *k = cached_new(KEY, calloc(1, SIZE), SIZE);
 
-	if (k == NULL)
-		abort();
 	k->entry.pos = position(entry);
 	cache_add(c, k);
 	cached_unref(k);

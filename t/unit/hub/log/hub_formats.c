@@ -17,7 +17,8 @@
 static int
 put_into(void *arg, const struct record *r)
 {
-	return (record_put(r, arg));
+	record_put(r, arg);
+	return (0);
 }
 
 /* Encode one record of each type that concerns topics. */
@@ -45,7 +46,7 @@ records(void)
 	status = bk_buf_put(&b, head, sizeof(head));
 	for (int type = REC_TOPIC; type <= REC_KEEP && status == 0; type++) {
 		r.type = (enum record_type)type;
-		status = record_put(&r, &b);
+		record_put(&r, &b);
 	}
 	format_put("records of a shard", status, &b);
 }
@@ -61,13 +62,12 @@ pattern(void)
 	head[0] = ENTRY_VERSION_PATTERNS;
 	if (bk_buf_put(&b, head, sizeof(head)) == -1)
 		errx(1, "cannot encode an entry header");
-	format_put("pattern of a shard",
-	    record_put(&(struct record){.type = REC_PATTERN,
-			   .id = 1,
-			   .name = bk_text_bytes("name"),
-			   .body = bk_text_bytes("body")},
-		&b),
+	record_put(&(struct record){.type = REC_PATTERN,
+		       .id = 1,
+		       .name = bk_text_bytes("name"),
+		       .body = bk_text_bytes("body")},
 	    &b);
+	format_put("pattern of a shard", 0, &b);
 }
 
 static void
@@ -100,11 +100,11 @@ jobs(void)
 	struct bk_buf b;
 
 	bk_buf_init(&b);
-	if (job_record_put_head(&(struct job_record_head){1, 2}, &b) == -1 ||
-	    job_record_put(&held, 2, &b) == -1 ||
-	    job_record_put(&alone, 2, &b) == -1)
-		errx(1, "cannot encode jobs");
-	format_put("jobs of a subscription", job_record_put(&done, 2, &b), &b);
+	job_record_put_head(&(struct job_record_head){1, 2}, &b);
+	job_record_put(&held, 2, &b);
+	job_record_put(&alone, 2, &b);
+	job_record_put(&done, 2, &b);
+	format_put("jobs of a subscription", 0, &b);
 }
 
 static void
@@ -123,7 +123,8 @@ region(void)
 	region_renew(&f, bk_text_bytes("0123456789abcdef0123456789abcdef"));
 	f.newest_ms = 8;
 	f.former_ms = 9;
-	if (region_record(&f, 10, 11) == -1 || bk_buf_put_u64(&b, f.id) == -1)
+	region_record(&f, 10, 11);
+	if (bk_buf_put_u64(&b, f.id) == -1)
 		errx(1, "a region");
 	format_put("another region",
 	    region_save(&f, &body, put_into, &b) == 0 ?
@@ -140,17 +141,14 @@ region_backlog(void)
 	struct repl_backlog backlog = {0};
 	struct bk_buf b = {0}, body = {0};
 
-	if (repl_backlog_add(&backlog, (struct bk_shard_position){1, 2},
-		(struct link_backlog){3, 4, 5}) == -1 ||
-	    repl_backlog_appended(&backlog, (struct unstored_run){6, 7, 8}) ==
-		-1 ||
-	    repl_backlog_save(&backlog, &body) == -1)
-		errx(1, "cannot encode a backlog");
-	format_put("backlog of another region",
-	    record_put(&(struct record){.type = REC_BACKLOG,
-			   .body = bk_buf_content(&body)},
-		&b),
+	repl_backlog_add(&backlog, (struct bk_shard_position){1, 2},
+	    (struct link_backlog){3, 4, 5});
+	repl_backlog_appended(&backlog, (struct unstored_run){6, 7, 8});
+	repl_backlog_save(&backlog, &body);
+	record_put(&(struct record){.type = REC_BACKLOG,
+		       .body = bk_buf_content(&body)},
 	    &b);
+	format_put("backlog of another region", 0, &b);
 	bk_buf_fini(&body);
 	repl_backlog_fini(&backlog);
 }
@@ -164,15 +162,13 @@ fill(struct indexed_log *s, struct retention *retention)
 
 	topics_raise_floor(s->topics, 42);
 	t = topics_add(s->topics, bk_text_bytes("news"), 300);
-	if (topics_set_policy(s->topics, t,
-		&(struct retention_policy){1, 2, 3}) == -1 ||
-	    topics_sub_add(s->topics, t, bk_text_bytes("me"), 200,
+	topics_set_policy(s->topics, t, &(struct retention_policy){1, 2, 3});
+	if (topics_sub_add(s->topics, t, bk_text_bytes("me"), 200,
 		bk_text_bytes("prefs")) == NULL ||
-	    producers_record(s->producers, t, 9, 1, 300, 5000) == -1 ||
-	    retention_record(retention, t, 300, 5000, 10) == -1 ||
-	    index_add(s->index, t, 299, (struct bk_shard_position){1, 2}, 10) ==
-		-1)
+	    producers_record(s->producers, t, 9, 1, 300, 5000) == -1)
 		errx(1, "a topic");
+	retention_record(retention, t, 300, 5000, 10);
+	index_add(s->index, t, 299, (struct bk_shard_position){1, 2}, 10);
 }
 
 static void
@@ -190,16 +186,15 @@ index_and_snapshot(void)
 	retention = sim_checked(retention_new(s->topics));
 	fill(s, retention);
 	format_put("index of a shard's log", index_put(s->index, &b), &b);
-	if (retention_save(retention, &extra) == -1 ||
-	    index_save(s->index, &extra) == -1)
+	retention_save(retention, &extra);
+	if (index_save(s->index, &extra) == -1)
 		errx(1, "a snapshot");
 	format_put("snapshot of a shard",
 	    snapshot_write(&(struct snapshot){s->topics, s->producers,
 			       {bk_buf_head(&extra), bk_buf_len(&extra)}},
 		put_into, &b),
 	    &b);
-	if (topics_skip(s->topics, 0, (struct bk_id_range){210, 290}) == -1)
-		errx(1, "cannot skip ids");
+	topics_skip(s->topics, 0, (struct bk_id_range){210, 290});
 	format_put("snapshot with skipped ids",
 	    snapshot_write(&(struct snapshot){s->topics, s->producers,
 			       {NULL, 0}},
@@ -220,8 +215,8 @@ copy(void)
 	struct bk_buf b;
 
 	bk_buf_init(&b);
-	format_put("copy of a shard's ledgers", copy_table_encode(&table, &b),
-	    &b);
+	copy_table_encode(&table, &b);
+	format_put("copy of a shard's ledgers", 0, &b);
 	format_put("lost entry in a copy", bk_buf_put(&b, "", COPY_LOST_SIZE),
 	    &b);
 }
@@ -242,18 +237,19 @@ delays(void)
 	    .is_dated = true};
 	struct bk_buf body = {0}, b = {0};
 	struct delays t = {0};
-	int status =
-	    delay_body_put((struct bk_hub_due){BK_DUE_AT, 8}, &m, &body);
+	int status = 0;
 
+	delay_body_put((struct bk_hub_due){BK_DUE_AT, 8}, &m, &body);
 	r.body = bk_buf_content(&body);
 	for (r.type = REC_DELAY; r.type <= REC_CANCEL; r.type++)
-		status |= record_put(&r, &b);
+		record_put(&r, &b);
 	for (d.id = 10; d.id < 14; d.id++) {
 		d.due_ms -= d.id == 12;
 		status |= delays_add(&t, &d);
 	}
 	delays_place(&t, 12, (struct bk_shard_position){14, 15});
-	format_put("delayed messages", status | delays_save(&t, 16, &b), &b);
+	delays_save(&t, 16, &b);
+	format_put("delayed messages", 0, &b);
 	delays_fini(&t);
 	bk_buf_fini(&body);
 }

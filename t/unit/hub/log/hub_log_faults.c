@@ -109,10 +109,10 @@ test_oversized(void)
 	struct owner o;
 
 	begin(&o, "a log fails if the bookies cannot take one of its entries");
-	(void)record_put(&(struct record){.type = REC_MSG,
-			     .topic = 1,
-			     .id = 1,
-			     .body = {body, sizeof(body)}},
+	record_put(&(struct record){.type = REC_MSG,
+		       .topic = 1,
+		       .id = 1,
+		       .body = {body, sizeof(body)}},
 	    log_out(o.log));
 	(void)log_put(o.log);
 	has_failed(&o, BK_ETOOBIG, 0);

@@ -95,8 +95,9 @@ unpacks_to(const uint8_t *stored, const uint8_t *want, size_t len)
 {
 	struct bk_bytes got = {stored, len};
 	uint8_t *copy;
-	bool is_equal =
-	    entry_unpack(&got, &copy) && memcmp(got.data, want, len) == 0;
+
+	entry_unpack(&got, &copy);
+	bool is_equal = memcmp(got.data, want, len) == 0;
 
 	free(copy);
 	return (is_equal);
@@ -152,8 +153,8 @@ fill(struct bk_buf *plain, struct bk_buf *packed)
 	(void)bk_buf_put(packed, head, sizeof(head));
 	padding = 0;
 	for (uint64_t n = 1 + below(4); n > 0; n--) {
-		(void)record_put(&other, plain);
-		(void)record_put(&other, packed);
+		record_put(&other, plain);
+		record_put(&other, packed);
 		count += put_request(plain, packed);
 	}
 	if ((end = bk_buf_reserve(packed, padding)) == NULL)

@@ -418,8 +418,7 @@ test_foreign_entry(void)
 	    cache_find(s->o.cache, s->o.log->cache_key, pos);
 	size_t len = k->entry.payload.len;
 
-	if (!cached_unpack(k))
-		abort();
+	cached_unpack(k);
 	k->entry.payload.len = ENTRY_HEAD;
 	is_int(run(s, r), BK_EBADMETA, "the pass fails");
 	is_int(claim_at(s->o.claim)->nledgers, ledgers, "all ledgers are kept");
@@ -465,8 +464,8 @@ test_damaged_record(void)
 	    "a copy keeps the message next to a damaged index record", 0);
 	struct reclaim *r = new_reclaim(s);
 
-	(void)record_put(&(struct record){.type = REC_INDEX,
-			     .body = bk_text_bytes("?")},
+	record_put(&(struct record){.type = REC_INDEX,
+		       .body = bk_text_bytes("?")},
 	    log_out(s->o.log));
 	publish(s, 6, 10);
 	publish_some(s, 1000);

@@ -133,8 +133,7 @@ test_each_type(void)
 	for (size_t i = 0; i < NGOLDEN; i++) {
 		size_t before = bk_buf_len(&records);
 
-		is_int(record_put(&golden[i].record, &records), 0,
-		    "%s is encoded", golden[i].what);
+		record_put(&golden[i].record, &records);
 		is_mem(bk_buf_head(&records) + before,
 		    bk_buf_len(&records) - before, golden[i].bytes.data,
 		    golden[i].bytes.len, "%s has the expected bytes",
@@ -173,8 +172,7 @@ test_runs(void)
 
 	tap_case("a run has the consecutive messages of one topic");
 	for (size_t i = 0; i < 5; i++)
-		if (record_put(&list[i], &records) == -1)
-			abort();
+		record_put(&list[i], &records);
 	is_int(entry_open(&e, entry(&whole, 6, bk_buf_content(&records))),
 	    BK_OK, "an entry that lacks its last record opens");
 	ok(entry_next_messages(&e, m, 4) == 2 && m[0].id == 1 && m[1].id == 2 &&
@@ -239,8 +237,7 @@ test_similar(void)
 	for (uint64_t i = 0; i < 16; i++) {
 		r.id = 250 + i;
 		r.number = 118 + i;
-		if (record_put(&r, &records) == -1)
-			abort();
+		record_put(&r, &records);
 	}
 	all = entry(&whole, 16, bk_buf_content(&records));
 	for (size_t max = 1; max <= 16; max++)

@@ -200,7 +200,7 @@ fill(struct state *s)
 		for (unsigned j = 0; j < i % 20; j++)
 			add_sub(s, t, (i * 7 + j * 1000) % 20000, i + j);
 		if (i % 10 == 0)
-			(void)topics_set_policy(s->topics, t,
+			topics_set_policy(s->topics, t,
 			    &(struct retention_policy){i + 1, 2, INT64_MAX});
 		if (i % 3 == 0)
 			(void)producers_record(s->producers, t, i, 1, i + 7, 0);
@@ -233,8 +233,7 @@ test_round_trip(void)
 		char name[32];
 
 		(void)snprintf(name, sizeof(name), "subscriber-%u", i);
-		if (intern_string(b.names, text(name)) == 0)
-			abort();
+		(void)intern_string(b.names, text(name));
 	}
 	is_int(write_to(&a, &p), 0, "a snapshot is written");
 	ok(p.n > 3, "the snapshot has several pieces");
@@ -317,8 +316,7 @@ test_format(void)
 	topics_raise_floor(s.topics, 42);
 	(void)topics_add(s.topics, text("news"), 300);
 	topics_at(s.topics, 0)->segment = 3;
-	(void)topics_set_policy(s.topics, 0,
-	    &(struct retention_policy){1, 2, 3});
+	topics_set_policy(s.topics, 0, &(struct retention_policy){1, 2, 3});
 	sub = topics_sub_add(s.topics, 0, text("me"), 200, text("prefs"));
 	sub->tries = 2;
 	sub->flags = SUB_OPEN;

@@ -41,15 +41,15 @@ first_kept(const struct retention_policy *rule, int64_t now_s, bool again)
 	struct bk_cursor at;
 	uint64_t id, first;
 
-	(void)topics_set_policy(topics, t, rule);
-	(void)retention_record(k, t, 0, 0, 0);
+	topics_set_policy(topics, t, rule);
+	retention_record(k, t, 0, 0, 0);
 	for (id = 1; id <= 1000; id++) {
 		topics_at(topics, t)->last = id;
-		(void)retention_record(k, t, id, (int64_t)id * 1000, 100);
+		retention_record(k, t, id, (int64_t)id * 1000, 100);
 	}
 	if (again) {
 		bk_buf_init(&saved);
-		(void)retention_save(k, &saved);
+		retention_save(k, &saved);
 		bk_cursor_init(&at, bk_buf_head(&saved), bk_buf_len(&saved));
 		other = retention_new(topics);
 		is_int(retention_load(other, &at), BK_OK,
@@ -92,13 +92,12 @@ test_damaged_marks(void)
 
 	tap_case(
 	    "damaged retention marks are refused, and missing ones expire nothing");
-	(void)topics_set_policy(topics, t,
-	    &(struct retention_policy){.age_ms = 1});
+	topics_set_policy(topics, t, &(struct retention_policy){.age_ms = 1});
 	topics_at(topics, t)->last = 1;
 	ok(first_id_at(k, t, 1000000) <= 1, "an undated message is kept");
-	(void)retention_record(k, t, 0, 0, 0);
-	(void)retention_record(k, t, 1, 1000, 100);
-	(void)retention_save(k, &saved);
+	retention_record(k, t, 0, 0, 0);
+	retention_record(k, t, 1, 1000, 100);
+	retention_save(k, &saved);
 	is_int(load_marks(topics, &saved, saved.end), BK_OK, "intact marks");
 	for (size_t len = 0; len < saved.end; len++)
 		is_int(load_marks(topics, &saved, len), BK_EBADMETA,
@@ -153,11 +152,11 @@ first_with_times(const int64_t seconds[3], int64_t now_s)
 	struct retention *k = retention_new(topics);
 	uint64_t first;
 
-	(void)topics_set_policy(topics, t,
+	topics_set_policy(topics, t,
 	    &(struct retention_policy){.age_ms = 100000});
 	for (uint64_t id = 1; id <= 3; id++) {
 		topics_at(topics, t)->last = id;
-		(void)retention_record(k, t, id, seconds[id - 1] * 1000, 100);
+		retention_record(k, t, id, seconds[id - 1] * 1000, 100);
 	}
 	first = first_id_at(k, t, now_s * 1000);
 	retention_free(k);

@@ -180,8 +180,7 @@ test_deleted_ids(void)
 	rp = shard_observer_state(w.hub.shard);
 	topic = topics_find(rp->topics, rig_text("t"));
 	LIST_FOREACH(region, &rp->regions.all, next)
-		if (region_record(region, topic, 7) == -1)
-			abort();
+		region_record(region, topic, 7);
 	(void)request_deletion(w.pub, "t");
 	for (int i = 0; i < 2; i++) {
 		regions[i] = follow(i == 0 ? "fra" : "ams", 1);

@@ -212,8 +212,8 @@ encoders_agree(size_t len, uint64_t number, unsigned fields)
 	bool agree = bk_hub_message_put(&m, &message) == 0;
 
 	r.body = bk_buf_content(&message);
-	agree = agree && record_put(&r, &general) == 0 &&
-	    message_record_put(&r, &m, &fast) == r.body.len &&
+	record_put(&r, &general);
+	agree = agree && message_record_put(&r, &m, &fast) == r.body.len &&
 	    bk_bytes_equal(bk_buf_content(&general), bk_buf_content(&fast)) &&
 	    decodes_to(&fast, &r);
 	bk_buf_fini(&message);

@@ -180,15 +180,14 @@ test_positions_and_policies(void)
 
 	tap_case("any consume position and retention policy can be stored");
 	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
-		is_int(topics_set_consumed(t, a, s, ids[i]), 0,
-		    "position %zu is set", i);
+		topics_set_consumed(t, a, s, ids[i]);
 		is_int(topics_consumed(t, a, s), ids[i],
 		    "the position is read back");
 	}
 	is_int(topics_policy(t, a).count, 0, "a new topic has no policy");
-	is_int(topics_set_policy(t, a, &keep), 0, "a policy is set");
+	topics_set_policy(t, a, &keep);
 	keep.bytes = 4;
-	is_int(topics_set_policy(t, a, &keep), 0, "the policy is changed");
+	topics_set_policy(t, a, &keep);
 	keep = topics_policy(t, a);
 	ok(keep.age_ms == 1 && keep.bytes == 4 && keep.count == 3 &&
 		topics_at(t, a)->has_policy,
@@ -303,7 +302,8 @@ change_topic(struct run *r, struct model_topic *m, struct bk_bytes name)
 		*m = (struct model_topic){0};
 	} else if (m->used) {
 		m->keep = (struct retention_policy){draw(r, 2), draw(r, 2), 0};
-		return (topics_set_policy(r->topics, m->number, &m->keep) == 0);
+		topics_set_policy(r->topics, m->number, &m->keep);
+		return (true);
 	} else {
 		m->last = draw_id(r);
 		m->number = topics_add(r->topics, name, m->last);
@@ -329,9 +329,10 @@ change_sub(struct run *r, struct model_topic *m, struct model_sub *s,
 		return (true);
 	}
 	s->consumed = draw_id(r);
-	if (s->used && draw(r, 2) == 0)
-		return (topics_set_consumed(r->topics, m->number, sub,
-			    s->consumed) == 0);
+	if (s->used && draw(r, 2) == 0) {
+		topics_set_consumed(r->topics, m->number, sub, s->consumed);
+		return (true);
+	}
 	s->used = true;
 	s->prefs = draw(r, 4);
 	return (topics_sub_add(r->topics, m->number, name, s->consumed,
