@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/os/blocking.h"
+#include "base/xalloc.h"
 #include "client/core/error_rank.h"
 #include "config/opt/confirm.h"
 #include "connect/hub_inspect.h"
@@ -74,9 +75,9 @@ ask(const struct options *o, const char *amount)
 {
 	struct bk_buf whose = {0};
 
-	(void)bk_put_escaped(&whose, bk_text_bytes(o->subscriber));
-	(void)bk_buf_printf(&whose, " in ");
-	(void)bk_put_escaped(&whose, bk_text_bytes(options_first_name(o)));
+	xcheck(bk_put_escaped(&whose, bk_text_bytes(o->subscriber)));
+	xbuf_printf(&whose, " in ");
+	xcheck(bk_put_escaped(&whose, bk_text_bytes(options_first_name(o))));
 	if (o->prefs.bound == 0)
 		bk_announce(
 		    "to look at messages without discarding any, use --peek");

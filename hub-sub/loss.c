@@ -54,10 +54,8 @@ predict_move(struct prediction *p)
 	uint64_t cut = target.at.consumed;
 
 	if (status == BK_OK && o->number != NUMBER_NONE) {
-		if ((retained = span_new(&target.at)) == NULL)
-			status = BK_ENOMEM;
-		else
-			cut = span_position(retained, o);
+		retained = span_new(&target.at);
+		cut = span_position(retained, o);
 	}
 	p->cut = MAX(p->cut, MIN(cut, p->backlog->last));
 	span_free(retained);
@@ -214,8 +212,8 @@ loss_count(struct loss *l, struct bk_bytes topic)
 	enum bk_status status = bk_hubs_subscription(l->hubs, topic,
 	    bk_text_bytes(l->o->subscriber), &now);
 
-	if (status == BK_OK && (p.backlog = span_new(&now.at)) == NULL)
-		status = BK_ENOMEM;
+	if (status == BK_OK)
+		p.backlog = span_new(&now.at);
 	if (status == BK_OK) {
 		l->backlog += bk_hub_lag(&now.at);
 		p.old_filter = bk_sub_filter(&now.at.prefs);

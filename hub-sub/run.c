@@ -2,6 +2,7 @@
 #include "hub-sub/run.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "hub-sub/jobs/jobs.h"
 #include "hub-sub/print/output.h"
 #include "hub-sub/process/spawn.h"
@@ -140,7 +141,8 @@ on_start_limit(void *arg)
 	bk_notify_ready(-1);
 }
 
-/* The start ends after a time limit, or systemd would kill a worker that waits through an outage. */
+/* The start ends after a time limit, or systemd would kill a worker that waits through
+ * an outage. */
 static enum bk_status
 open_hubs(struct run *r)
 {
@@ -151,10 +153,11 @@ open_hubs(struct run *r)
 	int64_t seconds = limit != NULL ? bk_digits_value(limit) : 0;
 
 	if (seconds > 0 && seconds < INT32_MAX &&
-	    (config.loop = r->loop = bk_loop_new()) != NULL &&
-	    (r->start_limit = bk_timer_new(r->loop, on_start_limit, NULL)) !=
-		NULL)
+	    (config.loop = r->loop = bk_loop_new()) != NULL) {
+		r->start_limit =
+		    xnonnull(bk_timer_new(r->loop, on_start_limit, NULL));
 		bk_timer_set(r->start_limit, seconds * BK_SECOND);
+	}
 	return (bk_hubs_open(&config, &events, NULL, &r->hubs));
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "config/keys/keyring_file.h"
 #include "config/opt/common.h"
 #include "config/opt/opt.h"
@@ -18,7 +19,6 @@
 #include "wire/hedwig/hedwig_jobs.h"
 #include "wire/hedwig/hedwig_priority.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -215,10 +215,10 @@ parse_subscriber(struct options *o)
 	    given.attach       ? BK_HUB_ATTACH :
 				 BK_HUB_CREATE_OR_ATTACH;
 	o->force = given.force;
-	if (o->task == TASK_PEEK && o->subscriber != NULL &&
-	    bk_hub_map_put(&o->view, bk_text_bytes(BK_HUB_VIEW_OPTION),
-		bk_text_bytes(o->subscriber)) == -1)
-		bk_usage("%s", strerror(errno));
+	if (o->task == TASK_PEEK && o->subscriber != NULL)
+		xcheck(
+		    bk_hub_map_put(&o->view, bk_text_bytes(BK_HUB_VIEW_OPTION),
+			bk_text_bytes(o->subscriber)));
 }
 
 static void
@@ -680,8 +680,7 @@ options_parse(struct options *o, int argc, char **argv)
 	    .await_hub = !o->wait,
 	    .wait = o->wait_for};
 	o->yes = given.yes;
-	if (bk_hubs_put_command(program.opts, &o->own_command) == -1)
-		bk_buf_fini(&o->own_command);
+	xcheck(bk_hubs_put_command(program.opts, &o->own_command));
 }
 
 const char *

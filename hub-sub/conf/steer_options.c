@@ -7,6 +7,7 @@
 #include "hub-sub/conf/steer_options.h"
 
 #include "base/id_set.h"
+#include "base/xalloc.h"
 #include "config/opt/value/id_list.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
@@ -73,16 +74,15 @@ parse_ids(struct options *o, const char *option,
     const struct bk_opt_list *texts)
 {
 	struct bk_id_list l;
-	bool fits = true;
 	/* The file of --topics is read later, so steer_run() checks that it names one topic. */
 	bool has_only_topics_file = o->ntopics == 0 && o->npatterns == 0;
 
 	bk_id_list_option(option, texts, &l);
 	o->all_ids = l.is_all;
-	for (size_t i = 0; fits && i < l.n; i++)
-		fits = bk_id_range_put(&o->ids, l.ranges[i]) == 0;
+	for (size_t i = 0; i < l.n; i++)
+		xcheck(bk_id_range_put(&o->ids, l.ranges[i]));
 	bk_id_list_fini(&l);
-	if (!fits || bk_buf_len(&o->ids) > BK_HUB_JOBS_MAX)
+	if (bk_buf_len(&o->ids) > BK_HUB_JOBS_MAX)
 		bk_usage("option --%s: too many ids; use ranges", option);
 	if (!o->all_ids && !has_only_topics_file && !options_name_one_topic(o))
 		bk_usage(

@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/text/text.h"
+#include "base/xalloc.h"
 #include "format/topic_name.h"
 #include "tool/input.h"
 
@@ -34,10 +35,8 @@ struct topic_list *
 topic_list_new(const struct options *o, const struct bk_buf *names,
     struct bk_loop *loop, void (*ready)(void *arg), void *arg)
 {
-	struct topic_list *l = calloc(1, sizeof(*l));
+	struct topic_list *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL)
-		return (NULL);
 	l->o = o;
 	bk_cursor_init(&l->loaded, names->data, bk_buf_len(names));
 	if (o->list == NULL || names->data != NULL)
@@ -53,9 +52,8 @@ topic_list_new(const struct options *o, const struct bk_buf *names,
 	l->text = (struct bk_text){.more = true,
 	    .comments = BK_COMMENTS_SPACED,
 	    .max = LINE_MAX_BYTES};
-	l->input = bk_input_new(&l->spec);
-	if (l->input == NULL ||
-	    bk_input_start(l->input, loop, ready, arg) == -1) {
+	l->input = xnonnull(bk_input_new(&l->spec));
+	if (bk_input_start(l->input, loop, ready, arg) == -1) {
 		topic_list_free(l);
 		return (NULL);
 	}
@@ -200,14 +198,15 @@ topic_list_load(const struct options *o, struct bk_buf *names)
 		return (0);
 	if ((loop = bk_loop_new()) != NULL)
 		l = topic_list_new(&file_only, names, loop, set_flag, &ready);
-	ok = l != NULL && bk_buf_reserve(names, 1) != NULL;
+	ok = l != NULL && xbuf_reserve(names, 1) != NULL;
 	while (ok && got != LIST_END && got != LIST_BAD) {
 		ready = false;
 		if ((got = topic_list_next(l, &name)) == LIST_WAIT)
 			ok = bk_loop_run_until(loop, &ready, BK_FOREVER);
-		else if (got == LIST_TOPIC)
-			ok = bk_buf_put_u16(names, (uint16_t)name.len) == 0 &&
-			    bk_buf_put(names, name.data, name.len) == 0;
+		else if (got == LIST_TOPIC) {
+			xbuf_put_u16(names, (uint16_t)name.len);
+			xbuf_put(names, name.data, name.len);
+		}
 	}
 	if (!ok)
 		bk_log(BK_LOG_ERROR, "%s: %s", o->list, strerror(errno));

@@ -8,6 +8,7 @@
 #include "hub-sub/jobs/command.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/opt.h"
 #include "hub-sub/process/reply_file.h"
 #include "loop/listen/listen.h"
@@ -363,11 +364,8 @@ command_start(struct commands *all, struct command *c,
 	int error;
 
 	*c = (struct command){.all = all, .started = bk_clock_now()};
-	if (all->o->timeout != 0 &&
-	    (c->timer = bk_timer_new(all->loop, on_timeout, c)) == NULL) {
-		errno = ENOMEM;
-		return (-1);
-	}
+	if (all->o->timeout != 0)
+		c->timer = xnonnull(bk_timer_new(all->loop, on_timeout, c));
 	if (c->timer != NULL)
 		bk_timer_set(c->timer, all->o->timeout);
 	if ((error = launch(c, input)) != 0) {
@@ -398,9 +396,9 @@ struct commands *
 commands_new(struct session *s, const struct options *o, struct bk_loop *loop,
     struct reaper *reaper, void (*ended)(struct command *c, const char *reply))
 {
-	struct commands *all = calloc(1, sizeof(*all));
+	struct commands *all = xcalloc(1, sizeof(*all));
 
-	if (all == NULL || pipe2(all->scratch, O_CLOEXEC | O_NONBLOCK) == -1) {
+	if (pipe2(all->scratch, O_CLOEXEC | O_NONBLOCK) == -1) {
 		free(all);
 		return (NULL);
 	}
@@ -411,15 +409,14 @@ commands_new(struct session *s, const struct options *o, struct bk_loop *loop,
 	all->ended = ended;
 	TAILQ_INIT(&all->running);
 	all->terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	all->terminal_timer = bk_timer_new(loop, lend_terminal, all);
-	all->notice_timer = bk_timer_new(loop, report_waiting, all);
-	all->collect_timer = bk_timer_new(loop, collect_all, all);
+	all->terminal_timer = xnonnull(bk_timer_new(loop, lend_terminal, all));
+	all->notice_timer = xnonnull(bk_timer_new(loop, report_waiting, all));
+	all->collect_timer = xnonnull(bk_timer_new(loop, collect_all, all));
 	all->child = bk_signal_new(loop, SIGCHLD, on_child, all);
 	all->interrupt = bk_signal_new(loop, SIGINT, on_interrupt, all);
 	all->reports = bk_fd_new(loop, reaper->fd, BK_READABLE, on_report, all);
-	if (all->terminal_timer != NULL && all->notice_timer != NULL &&
-	    all->collect_timer != NULL && all->child != NULL &&
-	    all->interrupt != NULL && all->reports != NULL)
+	if (all->child != NULL && all->interrupt != NULL &&
+	    all->reports != NULL)
 		return (all);
 	commands_free(all);
 	errno = ENOMEM;

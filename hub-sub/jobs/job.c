@@ -1,7 +1,9 @@
-/* job.c - passes events to the state machine of the jobs, and carries out its decisions. */
+/* job.c - passes events to the state machine of the jobs, and carries out its
+ * decisions. */
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "hub-sub/print/output.h"
 
 #include <assert.h>
@@ -223,7 +225,7 @@ job_command_ended(struct command *c, const char *delay)
 	signo = j->base.tries.status - 128;
 	if (signo == SIGTERM || signo == SIGINT || signo == SIGHUP)
 		j->signal_timer =
-		    bk_timer_new(j->all->machine.loop, end_try, j);
+		    xnonnull(bk_timer_new(j->all->machine.loop, end_try, j));
 	if (j->signal_timer == NULL)
 		end_try(j);
 	else

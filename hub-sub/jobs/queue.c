@@ -1,6 +1,7 @@
 /* queue.c - allocates the jobs, and limits how many arrive. */
 #include "hub-sub/jobs/jobs_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-sub/print/output.h"
 #include "hub-sub/print/print.h"
 
@@ -70,10 +71,8 @@ job_new(struct jobs *all, struct topic *t, const struct bk_hub_response *d)
 {
 	const struct bk_hub_message *m = &d->message;
 	size_t size = sizeof(struct job) + bk_job_content_size(m);
-	struct job *j = malloc(size);
+	struct job *j = xmalloc(size);
 
-	if (j == NULL)
-		return (NULL);
 	*j = (struct job){.all = all,
 	    .topic = t,
 	    .delivery = all->commands != NULL && assignment_is_stored(t) ?

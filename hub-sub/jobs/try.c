@@ -2,6 +2,7 @@
 #include "hub-sub/jobs/jobs_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/worker/job_key.h"
 #include "config/opt/opt.h"
 #include "hub-sub/print/output.h"
@@ -101,11 +102,9 @@ try_log(const struct job *j)
 		return;
 	if (j->base.tries.status != 0)
 		try_describe(&j->base, outcome, sizeof(outcome));
-	if (bk_job_key(topic_name(j->topic), &j->base.message, &key) == 0)
-		bk_log(BK_LOG_INFO, "job %.*s: try %u ended after %.3f s: %s",
-		    (int)bk_buf_len(&key), (const char *)bk_buf_head(&key),
-		    j->delivery,
-		    (double)(bk_clock_now() - j->started) / (double)BK_SECOND,
-		    outcome);
+	xcheck(bk_job_key(topic_name(j->topic), &j->base.message, &key));
+	bk_log(BK_LOG_INFO, "job %.*s: try %u ended after %.3f s: %s",
+	    (int)bk_buf_len(&key), (const char *)bk_buf_head(&key), j->delivery,
+	    (double)(bk_clock_now() - j->started) / (double)BK_SECOND, outcome);
 	bk_buf_fini(&key);
 }

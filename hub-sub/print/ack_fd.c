@@ -2,6 +2,7 @@
 #include "hub-sub/print/ack_fd.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/opt.h"
 #include "env/env.h"
 #include "env/log_ratelimit.h"
@@ -18,8 +19,6 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-/* Make uthash report a failed allocation instead of exiting the program. */
-#define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
@@ -97,7 +96,7 @@ release_replaced(const struct ack_fd *a, struct topic *t)
 	}
 }
 
-static int
+static void
 add_topic(struct ack_fd *a, struct topic *t)
 {
 	const struct bk_bytes name = topic_name(t);
@@ -106,14 +105,9 @@ add_topic(struct ack_fd *a, struct topic *t)
 
 	HASH_FIND(hh, a->known, name.data, name.len, k);
 	if (k == NULL) {
-		if ((k = calloc(1, sizeof(*k) + name.len)) == NULL)
-			return (-1);
+		k = xcalloc(1, sizeof(*k) + name.len);
 		memcpy(k->name, name.data, name.len);
 		HASH_ADD_KEYPTR(hh, a->known, k->name, name.len, k);
-		if (HASH_COUNT(a->known) == before) {
-			free(k);
-			return (-1);
-		}
 	}
 	/* Make `t` the table's topic for this name. k->topic is already set if
 	 * the hub has removed and recreated the topic. Keep that old struct in
@@ -125,16 +119,14 @@ add_topic(struct ack_fd *a, struct topic *t)
 	state_of(a, t)->named = true;
 	topic_ref(t, 1);
 	release_replaced(a, t);
-	return (0);
 }
 
-int
+void
 ack_fd_expect(struct ack_fd *a, struct topic *t)
 {
-	if (!state_of(a, t)->named && add_topic(a, t) == -1)
-		return (-1);
+	if (!state_of(a, t)->named)
+		add_topic(a, t);
 	a->out++;
-	return (0);
 }
 
 void
@@ -337,18 +329,15 @@ ack_fd_new(struct session *s, struct bk_loop *loop, int fd,
 	    .delim = "\n",
 	    .delim_len = 1,
 	    .max = LINE_MAX_BYTES};
-	struct ack_fd *a = calloc(1, sizeof(*a));
+	struct ack_fd *a = xcalloc(1, sizeof(*a));
 
-	if (a == NULL)
-		return (NULL);
 	a->fd = fd;
 	a->topic_key = session_reserve_topic_data(s, sizeof(struct ack_topic));
 	a->conclude = conclude;
 	a->changed = changed;
 	a->arg = arg;
-	a->splitter = bk_splitter_new(&lines);
-	if (a->splitter != NULL)
-		a->watch = bk_fd_new(loop, fd, BK_READABLE, on_readable, a);
+	a->splitter = xnonnull(bk_splitter_new(&lines));
+	a->watch = bk_fd_new(loop, fd, BK_READABLE, on_readable, a);
 	if (a->watch == NULL) {
 		bk_splitter_free(a->splitter);
 		free(a);

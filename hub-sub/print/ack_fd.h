@@ -23,8 +23,8 @@ struct ack_fd *ack_fd_new(struct session *s, struct bk_loop *loop, int fd,
     ack_fd_conclude_cb *conclude, void (*changed)(void *arg), void *arg);
 void ack_fd_free(struct ack_fd *a);
 /* Record that the consumer has yet to write the id of a topic's message to the
- * descriptor. Return 0, or -1 if out of memory. */
-int ack_fd_expect(struct ack_fd *a, struct topic *t);
+ * descriptor. */
+void ack_fd_expect(struct ack_fd *a, struct topic *t);
 /* Undo one ack_fd_expect(), because the consumer will not get that message. */
 void ack_fd_cancel(struct ack_fd *a);
 /* Wait briefly for the consumer to write its remaining message ids, and then

@@ -9,6 +9,7 @@
 #include "hub-sub/print/output_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #define HOLD_TIME (50 * BK_MS)
 
@@ -42,19 +43,17 @@ output_hold_due(const struct output *o, uint64_t taken)
 	return (bk_clock_now() + HOLD_TIME);
 }
 
-int
+void
 output_hold(struct output *o, size_t n, int64_t due)
 {
 	const struct pending_message *first = output_pending(o, 0);
 	const struct pending_message *last = output_pending(o, n - 1);
 	const struct held_run run = {first->topic, last->id, n, last->end, due};
 
-	if (bk_buf_put(&o->held, &run, sizeof(run)) == -1)
-		return (-1);
+	xbuf_put(&o->held, &run, sizeof(run));
 	o->nheld += n;
 	o->nread += n;
 	topic_note_read(first->topic, first->id, n);
-	return (0);
 }
 
 /* Return true if the reader was alive at the time `due`. Otherwise wait for that time. */

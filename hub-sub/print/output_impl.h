@@ -157,7 +157,8 @@ void output_pipe_init(struct output *o);
 /* Poll the consumer after `delay` ns, and then at growing intervals. If the reads from a
  * pipe are reported, the next report replaces those polls. */
 void output_poll_after(struct output *o, int64_t delay);
-/* Collect the reports of reads. Call this before measuring the pipe, so that none is missed. */
+/* Collect the reports of reads. Call this before measuring the pipe, so that none is
+ * missed. */
 void output_pipe_take_reports(struct output *o);
 /* Return the delay with which a series of polls begins, in ns. */
 int64_t output_pipe_first_poll(const struct output *o);
@@ -177,8 +178,8 @@ size_t output_pipe_cut(struct output *o, size_t begun);
  * bytes to count as delivered, in monotonic ns. Return 0 if they count at once. */
 int64_t output_hold_due(const struct output *o, uint64_t taken);
 /* Take over the `n` oldest tracked messages, which belong to one topic, and their
- * references. The caller removes them from the ring. Return 0, or -1 when out of memory. */
-int output_hold(struct output *o, size_t n, int64_t due);
+ * references. The caller removes them from the ring. */
+void output_hold(struct output *o, size_t n, int64_t due);
 /* Acknowledge the held messages that count as delivered. */
 void output_release(struct output *o);
 /* Warn if a reader that has exited has left messages held. */
@@ -187,8 +188,8 @@ void output_warn_held(const struct output *o);
 /* output_ack.c */
 
 /* Allocate the memory for tracking one more message, so that output_track() cannot
- * fail. Return 0, or -1 when out of memory. */
-int output_expect(struct output *o, struct topic *t);
+ * fail. */
+void output_expect(struct output *o, struct topic *t);
 /* Tell the hub client how many bytes of output are not written yet, so that it
  * can apply backpressure. */
 void output_report_queued(struct output *o);
@@ -206,8 +207,8 @@ void output_note_unread(struct output *o);
 
 /* output_pause.c */
 
-/* Keep a formatted message until the pause ends. Return 0, or -1 when out of memory. */
-int output_withhold(struct output *o, struct topic *t, uint64_t id,
+/* Keep a formatted message until the pause ends. */
+void output_withhold(struct output *o, struct topic *t, uint64_t id,
     struct bk_bytes text);
 /* This function is a member of struct destination_ops. */
 void output_pause_changed(struct destination *d, struct topic *t);

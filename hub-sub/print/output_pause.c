@@ -6,6 +6,8 @@
  */
 #include "hub-sub/print/output_impl.h"
 
+#include "base/xalloc.h"
+
 #include <string.h>
 
 /* This header precedes the text of each message in that buffer. */
@@ -23,33 +25,30 @@ first_withheld(const struct output_topic *state)
 	return (m);
 }
 
-int
+void
 output_withhold(struct output *o, struct topic *t, uint64_t id,
     struct bk_bytes text)
 {
 	struct output_topic *state = topic_data(t, o->topic_key);
 	const struct withheld_message m = {id, text.len};
 
-	if (bk_buf_reserve(&state->withheld, sizeof(m) + text.len) == NULL)
-		return (-1);
-	(void)bk_buf_put(&state->withheld, &m, sizeof(m));
-	(void)bk_buf_put(&state->withheld, text.data, text.len);
+	(void)xbuf_reserve(&state->withheld, sizeof(m) + text.len);
+	xbuf_put(&state->withheld, &m, sizeof(m));
+	xbuf_put(&state->withheld, text.data, text.len);
 	if (state->halted == NULL) {
 		state->halted = t;
 		topic_ref(t, 1);
 		TAILQ_INSERT_TAIL(&o->halted, state, next_halted);
 	}
-	return (0);
 }
 
 /* Withhold the messages of `t` of which no byte is written, and close the gaps in the
- * output. One may stay; see output_pipe_cut(). When out of memory, drop them and return -1. */
-static int
+ * output. One may stay; see output_pipe_cut(). */
+static void
 withhold_unwritten(struct output *o, struct topic *t)
 {
 	const uint64_t written = o->put - bk_buf_len(o->buf);
 	size_t kept = output_pipe_cut(o, output_count_begun(o)), removed = 0;
-	int result = 0;
 
 	for (size_t i = kept; i < o->count; i++) {
 		struct pending_message m = *output_pending(o, i);
@@ -58,7 +57,7 @@ withhold_unwritten(struct output *o, struct topic *t)
 		size_t len = (size_t)(m.end - m.start);
 
 		if (m.topic == t) {
-			result |= output_withhold(o, t, m.id,
+			output_withhold(o, t, m.id,
 			    (struct bk_bytes){text, len});
 			topic_unref(t, 1);
 			removed += len;
@@ -72,25 +71,22 @@ withhold_unwritten(struct output *o, struct topic *t)
 	o->count = kept;
 	o->put -= removed;
 	o->buf->end -= removed;
-	return (result);
 }
 
-/* Append a topic's withheld messages to the output. Return -1 when out of memory. */
-static int
+/* Append a topic's withheld messages to the output. */
+static void
 restore(struct output *o, struct output_topic *state)
 {
 	while (bk_buf_len(&state->withheld) > 0) {
 		const struct withheld_message m = first_withheld(state);
 
-		if (output_expect(o, state->halted) == -1 ||
-		    bk_buf_put(o->buf,
-			bk_buf_head(&state->withheld) + sizeof(m), m.len) == -1)
-			return (-1);
+		output_expect(o, state->halted);
+		xbuf_put(o->buf, bk_buf_head(&state->withheld) + sizeof(m),
+		    m.len);
 		output_track(o, state->halted, m.id, m.len);
 		topic_ref(state->halted, 1);
 		bk_buf_consume(&state->withheld, sizeof(m) + m.len);
 	}
-	return (0);
 }
 
 /* Discard a topic's withheld messages. They stay unacknowledged. */
@@ -119,19 +115,16 @@ output_pause_changed(struct destination *d, struct topic *t)
 {
 	struct output *o = (struct output *)d;
 	struct output_topic *state = topic_data(t, o->topic_key);
-	int result = 0;
 
 	if (!o->obeys_pause || o->failed || o->finished)
 		return;
 	if (topic_is_halted(t)) {
-		result = withhold_unwritten(o, t);
+		withhold_unwritten(o, t);
 	} else if (state->halted != NULL) {
 		if (!topic_has_ended(t) && !session_is_interrupted(d->session))
-			result = restore(o, state);
+			restore(o, state);
 		forget(o, state);
 	}
-	if (result == -1)
-		session_out_of_memory(d->session);
 	output_report_queued(o);
 	bk_timer_set(o->poll_timer, 0);
 }

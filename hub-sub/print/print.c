@@ -1,6 +1,7 @@
 /* print.c - formats a message for output, by a format string or as JSON. */
 #include "hub-sub/print/print.h"
 
+#include "base/xalloc.h"
 #include "client/worker/job_key.h"
 #include "format/headers.h"
 #include "format/json.h"
@@ -17,7 +18,6 @@ struct printing {
 	const struct bk_hub_response *delivery;
 	struct bk_buf headers; /* header text for the %h token */
 	struct bk_buf key;
-	bool lacks_key; /* There was no memory for the %K token. */
 };
 
 int64_t
@@ -26,13 +26,13 @@ delivery_count(const struct bk_hub_response *delivery)
 	return (delivery->delivery == 0 ? 1 : (int64_t)delivery->delivery);
 }
 
-/* Build the job key, unless that is done. Return 0, or -1 when out of memory. */
-static int
+/* Build the job key, unless that is done. */
+static void
 make_key(struct printing *p)
 {
 	if (bk_buf_len(&p->key) > 0)
-		return (0);
-	return (
+		return;
+	xcheck(
 	    bk_job_key(topic_name(p->topic), &p->delivery->message, &p->key));
 }
 
@@ -61,10 +61,8 @@ value_of(void *arg, char letter, struct bk_value *v)
 		    (int64_t)bk_hub_header_first_id(m->header, m->id));
 		break;
 	case 'K':
-		if (make_key(p) == 0)
-			bk_value_bytes(v, bk_buf_content(&p->key));
-		else
-			p->lacks_key = true;
+		make_key(p);
+		bk_value_bytes(v, bk_buf_content(&p->key));
 		break;
 	case 'r':
 		bk_value_bytes(v, m->region);
@@ -78,21 +76,20 @@ value_of(void *arg, char letter, struct bk_value *v)
 		break;
 	case 'h':
 		p->headers.start = p->headers.end = 0;
-		if (bk_headers_put_text(m->header, &p->headers) == 0)
-			bk_value_bytes(v, bk_buf_content(&p->headers));
+		xcheck(bk_headers_put_text(m->header, &p->headers));
+		bk_value_bytes(v, bk_buf_content(&p->headers));
 		break;
 	}
 }
 
 /* Append the JSON member "ack". Its value is the line that the consumer must
  * send back to acknowledge the message with --ack=fd:N. */
-static int
+static void
 put_ack(const struct topic *t, uint64_t id, struct bk_buf *out)
 {
-	if (bk_buf_printf(out, "\"ack\":\"%" PRIu64 ":", id) == -1 ||
-	    bk_put_base64(out, topic_name(t)) == -1)
-		return (-1);
-	return (bk_buf_put(out, "\",", 2));
+	xbuf_printf(out, "\"ack\":\"%" PRIu64 ":", id);
+	xcheck(bk_put_base64(out, topic_name(t)));
+	xbuf_put(out, "\",", 2);
 }
 
 static int
@@ -102,19 +99,19 @@ put_members(void *arg, struct bk_buf *out)
 	const struct bk_hub_message *m = &p->delivery->message;
 	int64_t first_id = (int64_t)bk_hub_header_first_id(m->header, 0);
 
-	if (bk_json_name(out, "topic", topic_name(p->topic)) == -1 ||
-	    bk_json_number(out, "id", (int64_t)m->id) == -1 ||
-	    (first_id != 0 &&
-		bk_json_number(out, "first_id", first_id) == -1) ||
-	    bk_json_name(out, "region", m->region) == -1 ||
-	    bk_json_time(out, m->time_ms) == -1)
+	xcheck(bk_json_name(out, "topic", topic_name(p->topic)));
+	if (bk_json_number(out, "id", (int64_t)m->id) == -1 ||
+	    (first_id != 0 && bk_json_number(out, "first_id", first_id) == -1))
 		return (-1);
-	if (p->o->ack == ACK_FD &&
-	    (put_ack(p->topic, m->id, out) == -1 || make_key(p) == -1 ||
-		bk_json_name(out, "job_key", bk_buf_content(&p->key)) == -1))
+	xcheck(bk_json_name(out, "region", m->region));
+	if (bk_json_time(out, m->time_ms) == -1)
 		return (-1);
-	if (bk_headers_put_members(m->header, out) == -1)
-		return (-1);
+	if (p->o->ack == ACK_FD) {
+		put_ack(p->topic, m->id, out);
+		make_key(p);
+		xcheck(bk_json_name(out, "job_key", bk_buf_content(&p->key)));
+	}
+	xcheck(bk_headers_put_members(m->header, out));
 	if (bk_json_number(out, "delivery",
 		(int64_t)delivery_count(p->delivery)) == -1)
 		return (-1);
@@ -131,14 +128,13 @@ print_fields(const struct options *o, const struct topic *t,
 {
 	struct bk_printer printer = o->printer;
 	struct printing p = {.o = o, .topic = t, .delivery = delivery};
-	int r;
 
 	printer.value = value_of;
 	printer.members = put_members;
-	r = bk_printer_put(&printer, &p, delivery->message.body, out);
+	xcheck(bk_printer_put(&printer, &p, delivery->message.body, out));
 	bk_buf_fini(&p.headers);
 	bk_buf_fini(&p.key);
-	return (p.lacks_key ? -1 : r);
+	return (0);
 }
 
 /* Return true if a valid UTF-8 character is DEL, or a C0 or C1 control character. */
@@ -172,9 +168,10 @@ print_message(const struct options *o, const struct topic *t,
 
 	if (o->printer.json || o->printer.format != NULL)
 		return (print_fields(o, t, delivery, out));
-	if (bk_frame_put(&o->printer.framing, body, true, out) == -1)
-		return (-1);
-	return (o->ends_lines && is_line(body) ? bk_buf_put(out, "\n", 1) : 0);
+	xcheck(bk_frame_put(&o->printer.framing, body, true, out));
+	if (o->ends_lines && is_line(body))
+		xbuf_put(out, "\n", 1);
+	return (0);
 }
 
 /* The lines of --lag for a terminal, which are aligned once all are known. */
@@ -198,17 +195,16 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 			 * In all other cases a script has presumably supplied
 			 * the name, so print it unchanged. */
 			if (o->npatterns > 0 || isatty(STDOUT_FILENO))
-				(void)bk_put_escaped(&out, topic_name(t));
+				xcheck(bk_put_escaped(&out, topic_name(t)));
 			else
-				(void)bk_buf_put(&out, topic_name(t).data,
+				xbuf_put(&out, topic_name(t).data,
 				    topic_name(t).len);
-			(void)bk_buf_put(&out, "\t", 1);
+			xbuf_put(&out, "\t", 1);
 		}
-		(void)bk_buf_printf(&out, "%" PRIu64 "\n", lag);
+		xbuf_printf(&out, "%" PRIu64 "\n", lag);
 	}
 	if (!o->printer.json && isatty(STDOUT_FILENO))
-		(void)bk_buf_put(&lag_table, bk_buf_head(&out),
-		    bk_buf_len(&out));
+		xbuf_put(&lag_table, bk_buf_head(&out), bk_buf_len(&out));
 	else
 		(void)fwrite(bk_buf_head(&out), 1, bk_buf_len(&out), stdout);
 	bk_buf_fini(&out);

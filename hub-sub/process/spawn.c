@@ -3,6 +3,7 @@
  */
 #include "hub-sub/process/spawn.h"
 
+#include "base/xalloc.h"
 #include "client/worker/job_key.h"
 #include "hub-sub/process/reply_file.h"
 #include "wire/hedwig/hedwig_consumer.h"
@@ -28,25 +29,21 @@ extern char **environ;
 /* Append an environment variable to `out`, as a NUL-terminated string made of
  * `prefix`, `name`, "=" and `value`. Skip the variable if its value contains a
  * NUL byte. */
-static int
+static void
 put_variable(struct bk_buf *out, const char *prefix, struct bk_bytes name,
     struct bk_bytes value)
 {
 	if (value.len > 0 && memchr(value.data, '\0', value.len) != NULL)
-		return (0);
-	if (bk_buf_put(out, prefix, strlen(prefix)) == -1)
-		return (-1);
+		return;
+	xbuf_put(out, prefix, strlen(prefix));
 	for (size_t i = 0; i < name.len; i++)
-		if (bk_buf_put_u8(out,
-			isalnum(name.data[i]) ? name.data[i] : '_') == -1)
-			return (-1);
-	if (bk_buf_put_u8(out, '=') == -1 ||
-	    bk_buf_put(out, value.data, value.len) == -1)
-		return (-1);
-	return (bk_buf_put_u8(out, '\0'));
+		xbuf_put_u8(out, isalnum(name.data[i]) ? name.data[i] : '_');
+	xbuf_put_u8(out, '=');
+	xbuf_put(out, value.data, value.len);
+	xbuf_put_u8(out, '\0');
 }
 
-static int
+static void
 put_message(struct bk_buf *out, const struct command_input *e)
 {
 	const struct bk_bytes none = {NULL, 0};
@@ -54,22 +51,18 @@ put_message(struct bk_buf *out, const struct command_input *e)
 	struct bk_bytes properties = bk_hub_properties(m->header), name, value;
 	struct bk_cursor map;
 
-	if (put_variable(out, "HUB_TOPIC", none, e->topic) == -1 ||
-	    put_variable(out, "HUB_REGION", none, m->region) == -1 ||
-	    bk_buf_printf(out, "HUB_ID=%" PRIu64 "%c", m->id, '\0') == -1 ||
-	    bk_buf_printf(out, "HUB_FIRST_ID=%" PRIu64 "%c",
-		bk_hub_header_first_id(m->header, m->id), '\0') == -1 ||
-	    bk_buf_printf(out, "HUB_JOB_KEY=") == -1 ||
-	    bk_job_key(e->topic, m, out) == -1 ||
-	    bk_buf_put_u8(out, '\0') == -1 ||
-	    bk_buf_printf(out, "HUB_DELIVERY=%" PRId64 "%c", e->delivery,
-		'\0') == -1)
-		return (-1);
+	put_variable(out, "HUB_TOPIC", none, e->topic);
+	put_variable(out, "HUB_REGION", none, m->region);
+	xbuf_printf(out, "HUB_ID=%" PRIu64 "%c", m->id, '\0');
+	xbuf_printf(out, "HUB_FIRST_ID=%" PRIu64 "%c",
+	    bk_hub_header_first_id(m->header, m->id), '\0');
+	xbuf_printf(out, "HUB_JOB_KEY=");
+	xcheck(bk_job_key(e->topic, m, out));
+	xbuf_put_u8(out, '\0');
+	xbuf_printf(out, "HUB_DELIVERY=%" PRId64 "%c", e->delivery, '\0');
 	bk_cursor_init(&map, properties.data, properties.len);
 	while (bk_hub_map_next(&map, &name, &value))
-		if (put_variable(out, "HUB_HEADER_", name, value) == -1)
-			return (-1);
-	return (0);
+		put_variable(out, "HUB_HEADER_", name, value);
 }
 
 /* Order environment variables by name. Variables with the same name keep their
@@ -113,9 +106,7 @@ make_environment(const struct bk_buf *texts)
 		have++;
 	for (const char *p = text; p < end; p += strlen(p) + 1)
 		n++;
-	env = reallocarray(NULL, have + n + 1, sizeof(*env));
-	if (env == NULL)
-		return (NULL);
+	env = xreallocarray(NULL, have + n + 1, sizeof(*env));
 	n = 0;
 	for (size_t i = 0; i < have; i++)
 		if (strncmp(environ[i], "HUB_", 4) != 0 &&
@@ -364,14 +355,12 @@ spawn(char *const *command, const struct command_input *e, int reply,
 	if (find_program(command[0], l.path) == -1 ||
 	    (l.input = make_input(e->text)) == -1)
 		return (-1);
-	if (put_message(&texts, e) == 0 &&
-	    bk_buf_printf(&texts, "HUB_RETRY_FD=%d%c", l.reply_number, '\0') ==
-		0 &&
-	    (l.env = make_environment(&texts)) != NULL) {
-		pid = start(&l);
-		error = errno;
-		*group = l.group;
-	}
+	put_message(&texts, e);
+	xbuf_printf(&texts, "HUB_RETRY_FD=%d%c", l.reply_number, '\0');
+	l.env = make_environment(&texts);
+	pid = start(&l);
+	error = errno;
+	*group = l.group;
 	free(l.env);
 	bk_buf_fini(&texts);
 	(void)close(l.input);

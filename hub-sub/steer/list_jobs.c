@@ -2,6 +2,7 @@
 #include "hub-sub/steer/steer_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/worker/dead_letter.h"
 #include "client/worker/job_key.h"
@@ -46,7 +47,7 @@ struct listing {
 };
 
 /* Append a tab and a duration in its two largest units, such as "2h5m", or "-". */
-static int
+static void
 put_duration(struct bk_buf *out, int64_t ms)
 {
 	static const struct {
@@ -55,61 +56,63 @@ put_duration(struct bk_buf *out, int64_t ms)
 	} units[] = {{86400, 'd'}, {3600, 'h'}, {60, 'm'}, {1, 's'}};
 	int64_t n = ms / 1000;
 
-	if (ms < 0)
-		return (bk_buf_printf(out, "\t-"));
+	if (ms < 0) {
+		xbuf_printf(out, "\t-");
+		return;
+	}
 	for (size_t i = 0; i + 1 < sizeof(units) / sizeof(*units); i++)
-		if (n >= units[i].seconds)
-			return (
-			    bk_buf_printf(out, "\t%" PRId64 "%c%" PRId64 "%c",
-				n / units[i].seconds, units[i].letter,
-				n % units[i].seconds / units[i + 1].seconds,
-				units[i + 1].letter));
-	return (bk_buf_printf(out, "\t%" PRId64 "s", n));
+		if (n >= units[i].seconds) {
+			xbuf_printf(out, "\t%" PRId64 "%c%" PRId64 "%c",
+			    n / units[i].seconds, units[i].letter,
+			    n % units[i].seconds / units[i + 1].seconds,
+			    units[i + 1].letter);
+			return;
+		}
+	xbuf_printf(out, "\t%" PRId64 "s", n);
 }
 
 /* Append a tab and a text, or "-" if that is empty. */
-static int
+static void
 put_text(struct bk_buf *out, struct bk_bytes text)
 {
-	if (bk_buf_put_u8(out, '\t') == -1)
-		return (-1);
-	return (bk_put_escaped(out, text.len > 0 ? text : bk_text_bytes("-")));
+	xbuf_put_u8(out, '\t');
+	xcheck(bk_put_escaped(out, text.len > 0 ? text : bk_text_bytes("-")));
 }
 
 /* Append a tab and a number, or "-" if that is 0. */
-static int
+static void
 put_number(struct bk_buf *out, uint64_t n)
 {
-	return (n != 0 ? bk_buf_printf(out, "\t%" PRIu64, n) :
-			 bk_buf_printf(out, "\t-"));
+	if (n != 0)
+		xbuf_printf(out, "\t%" PRIu64, n);
+	else
+		xbuf_printf(out, "\t-");
 }
 
 /* Only a terminal gets the origin, because scripts rely on the number of columns. */
-static int
+static void
 put_row(struct listing *l, struct bk_buf *out)
 {
 	const struct bk_hub_job *j = &l->job;
 
-	if (l->names_topics &&
-	    (bk_put_escaped(out, l->call.topic) == -1 ||
-		bk_buf_put_u8(out, '\t') == -1))
-		return (-1);
-	if (bk_buf_printf(out, "%" PRIu64, j->id) == -1 ||
-	    put_duration(out, l->age_ms) == -1 ||
-	    bk_buf_printf(out, "\t%s\t%" PRIu32, states[j->state], j->tries) ==
-		-1 ||
-	    put_duration(out, l->wait_ms) == -1 ||
-	    put_text(out, j->worker) == -1 || put_number(out, j->status) == -1)
-		return (-1);
+	if (l->names_topics) {
+		xcheck(bk_put_escaped(out, l->call.topic));
+		xbuf_put_u8(out, '\t');
+	}
+	xbuf_printf(out, "%" PRIu64, j->id);
+	put_duration(out, l->age_ms);
+	xbuf_printf(out, "\t%s\t%" PRIu32, states[j->state], j->tries);
+	put_duration(out, l->wait_ms);
+	put_text(out, j->worker);
+	put_number(out, j->status);
 	if (l->aligns && l->origin.topic.len > 0) {
 		l->has_letters = true;
-		if (put_text(out, l->origin.topic) == -1 ||
-		    put_number(out, l->origin.id) == -1 ||
-		    put_text(out, l->origin.subscriber) == -1 ||
-		    put_text(out, l->origin.reason) == -1)
-			return (-1);
+		put_text(out, l->origin.topic);
+		put_number(out, l->origin.id);
+		put_text(out, l->origin.subscriber);
+		put_text(out, l->origin.reason);
 	}
-	return (bk_buf_put_u8(out, '\n'));
+	xbuf_put_u8(out, '\n');
 }
 
 /* Print the collected rows below a header. */
@@ -118,12 +121,12 @@ print_table(struct listing *l)
 {
 	struct bk_buf table = {0};
 
-	if (l->aligns && bk_buf_len(&l->out) > 0 &&
-	    bk_buf_printf(&table,
-		"%sid\tage\tstate\ttries\tnext try\tworker\texit%s\n%.*s",
-		l->names_topics ? "topic\t" : "",
-		l->has_letters ? "\torigin\tjob\tsubscriber\treason" : "",
-		BYTES_TEXT(bk_buf_content(&l->out))) == 0) {
+	if (l->aligns && bk_buf_len(&l->out) > 0) {
+		xbuf_printf(&table,
+		    "%sid\tage\tstate\ttries\tnext try\tworker\texit%s\n%.*s",
+		    l->names_topics ? "topic\t" : "",
+		    l->has_letters ? "\torigin\tjob\tsubscriber\treason" : "",
+		    BYTES_TEXT(bk_buf_content(&l->out)));
 		bk_buf_fini(&l->out);
 		l->out = table;
 	}
@@ -221,7 +224,7 @@ value_of(void *arg, char letter, struct bk_value *v)
 		bk_value_bytes(v, l->origin.reason);
 }
 
-static int
+static void
 put_formatted(struct listing *l, struct bk_buf *out)
 {
 	const struct options *o = l->s->o;
@@ -236,12 +239,11 @@ put_formatted(struct listing *l, struct bk_buf *out)
 		    bk_decrypt_status_text(o->keyring, status));
 		steering_fail(l->s, bk_status_exit(status));
 		l->left = 0;
-		return (0);
+		return;
 	}
 	bk_buf_consume(&l->headers, bk_buf_len(&l->headers));
-	if (bk_headers_put_text(l->message.header, &l->headers) == -1)
-		return (-1);
-	return (bk_format_put(o->printer.format, value_of, l, out));
+	xcheck(bk_headers_put_text(l->message.header, &l->headers));
+	xcheck(bk_format_put(o->printer.format, value_of, l, out));
 }
 
 static int
@@ -261,16 +263,18 @@ put_job(struct listing *l)
 	l->origin.id = bk_hub_header_resolve_id(l->message.header, l->origin.id,
 	    l->origin.id);
 	bk_buf_consume(&l->key, bk_buf_len(&l->key));
-	if (l->message.has_id &&
-	    bk_job_key(l->call.topic, &l->message, &l->key) == -1)
-		return (-1);
+	if (l->message.has_id)
+		xcheck(bk_job_key(l->call.topic, &l->message, &l->key));
 	l->age_ms = j->time_ms != 0 ? MAX(now_ms - j->time_ms, 0) : -1;
 	l->wait_ms = j->due_ms != 0 ? MAX(j->due_ms - now_ms, 0) : -1;
-	if (o->printer.format != NULL)
-		return (put_formatted(l, &l->out));
+	if (o->printer.format != NULL) {
+		put_formatted(l, &l->out);
+		return (0);
+	}
 	if (o->printer.json)
 		return (put_object(l, &l->out));
-	return (put_row(l, &l->out));
+	put_row(l, &l->out);
+	return (0);
 }
 
 static enum bk_status

@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_query.h"
 #include "client/hub/hub_table.h"
 #include "format/print/sub_list.h"
@@ -54,28 +55,26 @@ value_of(void *arg, char letter, struct bk_value *v)
 		bk_value_int(v, row->oldest_ms);
 }
 
-static enum bk_status
+static void
 put_line(struct overview *v, struct bk_hub_sub_state *row)
 {
 	const struct bk_printer *p = &v->s->o->printer;
 
 	if (!is_selected(v->s, row->topic))
-		return (BK_OK);
-	if (row->kind != BK_KIND_PATTERN && !is_listed(v, row->topic) &&
-	    bk_hub_table_add(&v->listed, bk_hub_hash(v->key, row->topic)) ==
-		NULL)
-		return (BK_ENOMEM);
-	if (p->format != NULL)
-		return (bk_format_put(p->format, value_of, row, &v->out) == 0 ?
-			BK_OK :
-			BK_ENOMEM);
+		return;
+	if (row->kind != BK_KIND_PATTERN && !is_listed(v, row->topic))
+		(void)xnonnull(bk_hub_table_add(&v->listed,
+		    bk_hub_hash(v->key, row->topic)));
+	if (p->format != NULL) {
+		xcheck(bk_format_put(p->format, value_of, row, &v->out));
+		return;
+	}
 	if (v->aligns && bk_buf_len(&v->out) == 0)
-		(void)bk_buf_printf(&v->out, "%s\n", BK_SUB_LIST_HEADER);
+		xbuf_printf(&v->out, "%s\n", BK_SUB_LIST_HEADER);
 	if (p->json)
 		bk_sub_list_put_json(row, bk_wall_ms(), &v->out);
 	else
 		bk_sub_list_put_row(row, &v->out);
-	return (BK_OK);
 }
 
 static enum bk_status
@@ -93,8 +92,10 @@ put_page(struct overview *v, enum bk_hub_type type, struct bk_bytes items)
 			c.failed |= !bk_hub_sub_state_next(&c, &row);
 		if (c.failed)
 			status = BK_EPROTO;
-		else if (type != BK_HUB_REQ_TOPICS || !is_listed(v, row.topic))
-			status = put_line(v, &row);
+		else if (type != BK_HUB_REQ_TOPICS ||
+		    !is_listed(v, row.topic)) {
+			put_line(v, &row);
+		}
 	}
 	if (!v->aligns && bk_buf_len(&v->out) > 0) {
 		(void)fwrite(bk_buf_head(&v->out), 1, bk_buf_len(&v->out),

@@ -8,6 +8,7 @@
 #include "hub-sub/steer/steer_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/confirm.h"
 
 #include <inttypes.h>
@@ -30,10 +31,9 @@ report_missing(struct steering *s, const struct bk_hub_jobs_call *c)
 
 	bk_cursor_init(&list, c->result.items.data, c->result.items.len);
 	for (int n = 0; n < NAMED_MAX && bk_id_range_next(&list, &r); n++) {
-		(void)bk_buf_printf(&text, "%s%" PRIu64, n > 0 ? "," : "",
-		    r.first);
+		xbuf_printf(&text, "%s%" PRIu64, n > 0 ? "," : "", r.first);
 		if (r.last > r.first)
-			(void)bk_buf_printf(&text, "-%" PRIu64, r.last);
+			xbuf_printf(&text, "-%" PRIu64, r.last);
 	}
 	bk_log(BK_LOG_ERROR, "%.*s: %s: no unfinished job has the id %.*s%s",
 	    BYTES_TEXT(c->topic), s->o->subscriber,
@@ -104,14 +104,9 @@ void
 move_jobs(struct steering *s)
 {
 	const struct selection *all = &s->selected;
-	struct counted *found = calloc(all->n + 1, sizeof(*found));
+	struct counted *found = xcalloc(all->n + 1, sizeof(*found));
 	uint64_t jobs = 0;
 
-	if (found == NULL) {
-		bk_log(BK_LOG_ERROR, "%s", bk_status_text(BK_ENOMEM));
-		steering_fail(s, EX_OSERR);
-		return;
-	}
 	for (size_t i = 0; i < all->n && !s->gives_up; i++) {
 		found[i] = count_topic(s, all->topics[i]);
 		jobs += found[i].jobs;

@@ -2,6 +2,7 @@
 #include "hub-sub/steer/steer_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_match.h"
 #include "config/opt/confirm.h"
@@ -42,12 +43,11 @@ send_pattern(const struct steering *s, struct bk_bytes pattern,
 	    .flags = BK_MATCH_PAUSE,
 	    .prefs.pause_ms = s->o->prefs.pause_ms};
 	struct bk_hub_match *match =
-	    bk_hub_match_new(s->hubs->hub, &p, &events, out);
+	    xnonnull(bk_hub_match_new(s->hubs->hub, &p, &events, out));
 	enum bk_status status = BK_ENOMEM;
 
-	if (match != NULL)
-		status = bk_event_wait(bk_loop_env(s->hubs->loop), &out->ended,
-		    BK_FOREVER);
+	status =
+	    bk_event_wait(bk_loop_env(s->hubs->loop), &out->ended, BK_FOREVER);
 	bk_hub_match_free(match);
 	return (status);
 }

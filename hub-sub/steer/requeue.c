@@ -7,8 +7,8 @@
  */
 #include "hub-sub/steer/steer_impl.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_encrypt.h"
 #include "client/hub/hub_table.h"
 #include "client/worker/dead_letter.h"
@@ -67,14 +67,16 @@ send_job(struct bk_hub_jobs_call *c, const struct bk_hub_message *m,
 {
 	enum bk_status status = BK_ENOMEM;
 	struct bk_buf header = {0}, body = {0};
-	bool ok = bk_dead_letter_strip(m, &header) == 0 &&
-	    (keyring == NULL || bk_hub_header_put_encrypted(&header) == 0);
+	bool ok = true;
 
+	xcheck(bk_dead_letter_strip(m, &header));
+	if (keyring != NULL)
+		xcheck(bk_hub_header_put_encrypted(&header));
 	c->query.header = bk_buf_content(&header);
 	c->query.body = m->body;
 	/* The plain text is in the keyring's buffer, which encrypting uses too. */
-	if (ok && keyring != NULL) {
-		ok = bk_buf_put(&body, m->body.data, m->body.len) == 0;
+	if (keyring != NULL) {
+		xbuf_put(&body, m->body.data, m->body.len);
 		c->query.body = bk_buf_content(&body);
 		ok = ok &&
 		    bk_hub_encrypt(keyring, c->topic, c->query.header,
@@ -166,8 +168,8 @@ finish_letters(const struct requeuing *r)
 		const struct bk_id_range one = {r->page[i].job.id,
 		    r->page[i].job.id};
 
-		if (r->page[i].is_requeued && bk_id_range_put(&ids, one) == -1)
-			status = BK_ENOMEM;
+		if (r->page[i].is_requeued)
+			xcheck(bk_id_range_put(&ids, one));
 	}
 	c.query.action = BK_STEER_SKIP;
 	c.query.ids = bk_buf_content(&ids);
@@ -189,8 +191,7 @@ requeue_page(void *arg)
 	bk_cursor_init(&items, r->list->result.items.data,
 	    r->list->result.items.len);
 	for (r->n = 0; bk_hub_job_next(&items, &j); r->n++) {
-		if (BK_ARRAY_RESERVE(r->page, r->size, r->n + 1) == -1)
-			return (BK_ENOMEM);
+		XARRAY_RESERVE(r->page, r->size, r->n + 1);
 		r->page[r->n] = (struct letter){.job = j};
 	}
 	if (items.failed)

@@ -1,8 +1,8 @@
 /* selection.c - keeps the selected topics in a sorted array. */
 #include "hub-sub/steer/selection.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_match.h"
 #include "env/fiber.h"
 #include "hub-sub/conf/topic_list.h"
@@ -15,21 +15,18 @@ struct search {
 	struct selection *selection;
 	struct bk_hub_match *match;
 	struct bk_event ended;
-	bool lacks_memory;
 };
 
-static bool
+static void
 add(struct selection *s, struct bk_bytes name)
 {
 	uint8_t *copy;
 
-	if (BK_ARRAY_GROW(s->topics, s->n) == -1 ||
-	    (copy = malloc(name.len)) == NULL)
-		return (false);
+	XARRAY_GROW(s->topics, s->n);
+	copy = xmalloc(name.len);
 	memcpy(copy, name.data, name.len);
 	s->topics[s->n].data = copy;
 	s->topics[s->n++].len = name.len;
-	return (true);
 }
 
 enum bk_status
@@ -41,18 +38,16 @@ selection_add_named(struct selection *s, const struct options *o,
 	struct bk_bytes name;
 
 	while (ok && topic_list_next(list, &name) == LIST_TOPIC)
-		ok = add(s, name);
+		add(s, name);
 	topic_list_free(list);
 	return (ok ? BK_OK : BK_ENOMEM);
 }
 
-enum bk_status
+void
 selection_copy(struct selection *to, const struct selection *from)
 {
 	for (size_t i = 0; i < from->n; i++)
-		if (!add(to, from->topics[i]))
-			return (BK_ENOMEM);
-	return (BK_OK);
+		add(to, from->topics[i]);
 }
 
 static void
@@ -63,7 +58,7 @@ on_matches(void *arg)
 	bool is_new;
 
 	while (bk_hub_match_next(s->match, &name, &is_new))
-		s->lacks_memory |= !add(s->selection, name);
+		add(s->selection, name);
 }
 
 static void
@@ -96,12 +91,10 @@ selection_add_matches(struct selection *s, const struct bk_hubs *h,
 	struct search search = {.selection = s};
 	enum bk_status status;
 
-	if ((search.match = bk_hub_match_new(h->hub, &p, &events, &search)) ==
-	    NULL)
-		return (BK_ENOMEM);
+	search.match = xnonnull(bk_hub_match_new(h->hub, &p, &events, &search));
 	status = bk_event_wait(bk_loop_env(h->loop), &search.ended, BK_FOREVER);
 	bk_hub_match_free(search.match);
-	return (search.lacks_memory ? BK_ENOMEM : status);
+	return (status);
 }
 
 static int

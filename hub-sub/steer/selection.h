@@ -20,8 +20,7 @@ enum bk_status selection_add_matches(struct selection *s,
 void selection_sort(struct selection *s);
 bool selection_has(const struct selection *s, struct bk_bytes topic);
 /* Add all topics of another selection. */
-enum bk_status selection_copy(struct selection *to,
-    const struct selection *from);
+void selection_copy(struct selection *to, const struct selection *from);
 void selection_fini(struct selection *s);
 
 #endif

@@ -34,7 +34,7 @@ steer_run(const struct options *o, const struct bk_buf *names)
 		return (bk_status_exit(status));
 	status = selection_add_named(&s.selected, o, names);
 	if (status == BK_OK && o->npatterns > 0)
-		status = selection_copy(&s.named, &s.selected);
+		selection_copy(&s.named, &s.selected);
 	selection_sort(&s.named);
 	for (size_t i = 0;
 	     expands_patterns && i < o->npatterns && status == BK_OK; i++)

@@ -5,6 +5,8 @@
  */
 #include "hub-sub/subscribe/ack_tracker.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,9 +43,7 @@ reserve_one(struct ack_tracker *m)
 		if (n <= m->cap / 2)
 			return (m);
 	}
-	more = realloc(m, sizeof(*m) + cap * sizeof(*m->row));
-	if (more == NULL)
-		return (NULL);
+	more = xrealloc(m, sizeof(*m) + cap * sizeof(*m->row));
 	if (m == NULL)
 		more->highest = more->first = more->end = 0;
 	more->cap = cap;

@@ -5,6 +5,7 @@
  */
 #include "hub-sub/subscribe/session_impl.h"
 
+#include "base/xalloc.h"
 #include "client/hub/hub_consumer.h"
 
 #include <assert.h>
@@ -111,13 +112,9 @@ drain_hurry(struct drain *d)
 struct drain *
 drain_new(struct session *s, bool (*started)(const struct session *s))
 {
-	struct drain *d = calloc(1, sizeof(*d));
+	struct drain *d = xcalloc(1, sizeof(*d));
 
-	if (d == NULL ||
-	    (d->timer = bk_timer_new(s->hubs->loop, begin_round, d)) == NULL) {
-		free(d);
-		return (NULL);
-	}
+	d->timer = xnonnull(bk_timer_new(s->hubs->loop, begin_round, d));
 	d->session = s;
 	d->started = started;
 	STAILQ_INIT(&d->now);

@@ -11,6 +11,7 @@
  */
 #include "hub-sub/subscribe/session_impl.h"
 
+#include "base/xalloc.h"
 #include "client/hub/hub_consumer.h"
 
 #include <stdlib.h>
@@ -154,13 +155,9 @@ session_note_activity(struct session *s)
 struct idle *
 idle_new(struct session *s)
 {
-	struct idle *idle = calloc(1, sizeof(*idle));
+	struct idle *idle = xcalloc(1, sizeof(*idle));
 
-	if (idle == NULL ||
-	    (idle->timer = bk_timer_new(s->hubs->loop, check, idle)) == NULL) {
-		free(idle);
-		return (NULL);
-	}
+	idle->timer = xnonnull(bk_timer_new(s->hubs->loop, check, idle));
 	idle->session = s;
 	idle->was_busy = true;
 	bk_timer_set(idle->timer, 0);

@@ -2,6 +2,7 @@
 #include "hub-sub/subscribe/session_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_consumer.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/keys/keyring_file.h"
@@ -155,12 +156,14 @@ steer(struct topic *t, bool is_skipped, struct bk_bytes ids, uint64_t position)
 
 	if (d->ops->wake == NULL)
 		return;
-	(void)bk_id_set_add_list(is_skipped ? &t->skipped : &t->expedited, ids);
+	xcheck(
+	    bk_id_set_add_list(is_skipped ? &t->skipped : &t->expedited, ids));
 	if (t->tracker == NULL)
 		return;
-	(void)bk_id_set_add_list(&woken, ids);
+	xcheck(bk_id_set_add_list(&woken, ids));
 	if (position > 0)
-		(void)bk_id_set_add(&woken, (struct bk_id_range){1, position});
+		xcheck(
+		    bk_id_set_add(&woken, (struct bk_id_range){1, position}));
 	d->ops->wake(d, t, &woken);
 	bk_id_set_fini(&woken);
 }

@@ -1,6 +1,8 @@
 /* span.c - counts a topic's messages, given the gaps between their ids. */
 #include "hub-sub/subscribe/span.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -33,17 +35,13 @@ next_gap(const struct span *s, struct span_gap *g)
 struct span *
 span_new(const struct bk_hub_response *response)
 {
-	struct span *s = calloc(1, sizeof(*s));
+	struct span *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	s->before = MIN(response->consumed, response->last);
 	s->last = response->last;
-	if (response->jobs.len == 0 ||
-	    bk_buf_put(&s->gaps, response->jobs.data, response->jobs.len) == 0)
-		return (s);
-	span_free(s);
-	return (NULL);
+	if (response->jobs.len != 0)
+		xbuf_put(&s->gaps, response->jobs.data, response->jobs.len);
+	return (s);
 }
 
 void
@@ -124,24 +122,24 @@ span_next_scan(struct span *s, const struct options *o)
 }
 
 /* Record that no further message before `id` counts. */
-static int
+static void
 add_gap(struct span *s, uint64_t id)
 {
 	uint64_t first = s->known + 1;
 
 	s->known = MAX(s->known, id);
 	if (id <= first)
-		return (0);
-	if (bk_buf_put_varint(&s->gaps, first) == -1)
-		return (-1);
-	return (bk_buf_put_varint(&s->gaps, id - 1));
+		return;
+	xbuf_put_varint(&s->gaps, first);
+	xbuf_put_varint(&s->gaps, id - 1);
 }
 
-int
+void
 span_add(struct span *s, uint64_t id, bool counts)
 {
 	s->scanned = MAX(s->scanned, id);
-	if (counts && id <= s->last && add_gap(s, id) == -1)
-		return (-1);
-	return (s->scanned >= s->scan_end ? add_gap(s, s->last + 1) : 0);
+	if (counts && id <= s->last)
+		add_gap(s, id);
+	if (s->scanned >= s->scan_end)
+		add_gap(s, s->last + 1);
 }

@@ -32,7 +32,7 @@ struct span_gap {
 };
 
 /* Create a span from the response to a seek to the oldest message. The response to a
- * position query gives the span of the backlog. Return NULL when out of memory. */
+ * position query gives the span of the backlog. */
 struct span *span_new(const struct bk_hub_response *response);
 /* Free a span, which may be NULL. */
 void span_free(struct span *s);
@@ -48,8 +48,7 @@ uint64_t span_position(const struct span *s, const struct options *o);
  * must pass the ids after s->before to span_add() until the part's scan ends. */
 bool span_begin_scan(struct span *s, const struct options *o);
 bool span_next_scan(struct span *s, const struct options *o);
-/* Record that the scan has reached `id`, and whether that is a message that counts.
- * Return 0, or -1 when out of memory. */
-int span_add(struct span *s, uint64_t id, bool counts);
+/* Record that the scan has reached `id`, and whether that is a message that counts. */
+void span_add(struct span *s, uint64_t id, bool counts);
 
 #endif

@@ -4,6 +4,7 @@
  */
 #include "hub-sub/subscribe/session_impl.h"
 
+#include "base/xalloc.h"
 #include "hub-sub/conf/patterns.h"
 #include "hub-sub/conf/topic_list.h"
 
@@ -32,8 +33,7 @@ start_topics(void *arg)
 		 * because the hub client refuses to subscribe twice. */
 		if (!options_consume(s->o) && patterns_count(s->o, name) > 0)
 			continue;
-		if ((t = bk_subscriber_add(s->topics, name)) == NULL)
-			break;
+		t = xnonnull(bk_subscriber_add(s->topics, name));
 		s->ntopics++;
 		start_topic(t);
 	}

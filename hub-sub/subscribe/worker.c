@@ -1,6 +1,7 @@
 /* worker.c - connects the session and the destination of --shared to their holder. */
 #include "hub-sub/subscribe/session_impl.h"
 
+#include "base/xalloc.h"
 #include "client/worker/holder.h"
 
 #include <stdlib.h>
@@ -172,24 +173,20 @@ worker_finish(struct worker *w)
 	bk_holder_update(w->session->holder);
 }
 
-int
+void
 worker_start(struct session *s)
 {
 	static const struct bk_holder_ops ops = {limits, out_of_memory, take,
 	    sub_of, references_of};
-	struct worker *w = calloc(1, sizeof(*w));
+	struct worker *w = xcalloc(1, sizeof(*w));
 
-	if (w == NULL)
-		return (-1);
 	w->session = s;
 	w->capacity =
 	    s->o->command != NULL ? (uint32_t)s->o->jobs : s->o->prefs.window;
 	s->worker = w;
-	s->holder = bk_holder_new(s->hubs->loop, s->hubs->hub, &ops, w);
-	if (s->holder == NULL)
-		return (-1);
+	s->holder =
+	    xnonnull(bk_holder_new(s->hubs->loop, s->hubs->hub, &ops, w));
 	bk_holder_set_order(s->holder, bk_buf_content(&s->o->order));
-	return (0);
 }
 
 void
