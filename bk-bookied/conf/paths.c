@@ -3,6 +3,7 @@
 #include "base/file/path.h"
 #include "base/file/shared_dir.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/conf/options.h"
 #include "bk-bookied/io/filenames.h"
 #include "config/opt/common.h"
@@ -32,7 +33,8 @@ join3(const char *a, const char *b, const char *c)
 {
 	char *text;
 
-	return (asprintf(&text, "%s%s%s", a, b, c) == -1 ? NULL : text);
+	xasprintf(&text, "%s%s%s", a, b, c);
+	return (text);
 }
 
 char *
@@ -67,16 +69,12 @@ copy(const struct bk_opt_list *list, char ***names, char ***current, size_t *n)
 {
 	size_t i;
 
-	*names = calloc(list->n, sizeof(**names));
-	*current = calloc(list->n, sizeof(**current));
-	if (*names == NULL || *current == NULL)
-		return (out_of_memory());
+	*names = xcalloc(list->n, sizeof(**names));
+	*current = xcalloc(list->n, sizeof(**current));
 	for (i = 0; i < list->n; i++) {
-		(*names)[i] = strdup(list->values[i]);
+		(*names)[i] = xstrdup(list->values[i]);
 		(*current)[i] = paths_join(list->values[i], "current");
 		*n = i + 1;
-		if ((*names)[i] == NULL || (*current)[i] == NULL)
-			return (out_of_memory());
 	}
 	return (0);
 }
@@ -199,8 +197,7 @@ resolve_configured(struct paths *p, const struct options *o)
 
 	if (!has_dirs && bk_common.instance == NULL)
 		bk_usage("--cluster requires --data");
-	if ((p->cluster = strdup(bk_common.cluster)) == NULL)
-		return (out_of_memory());
+	p->cluster = xstrdup(bk_common.cluster);
 	if (has_dirs)
 		return (copy_dirs(p, o));
 	return (use_dir(p, o, join3(INSTANCE_DIR, bk_common.instance, "")));
@@ -220,14 +217,14 @@ choose_socket(struct paths *p)
 		p->id = instance;
 	if (!p->is_local)
 		p->listen =
-		    strdup(instance != NULL && bk_config_is_port(instance) ?
+		    xstrdup(instance != NULL && bk_config_is_port(instance) ?
 			    instance :
 			    BK_BOOKIE_PORT);
 	else if (!bk_shared_dir_at(store))
 		p->listen = join3("unix:", p->data[0], "/socket");
-	else if (asprintf(&p->listen, "unix:%s/bookie-%s.socket", store,
-		     p->id != NULL ? p->id : "local") == -1)
-		p->listen = NULL;
+	else
+		xasprintf(&p->listen, "unix:%s/bookie-%s.socket", store,
+		    p->id != NULL ? p->id : "local");
 	return (p->listen != NULL ? 0 : out_of_memory());
 }
 

@@ -30,7 +30,7 @@ struct admin_commands_config {
 	void *arg;
 };
 
-/* Start to execute admin commands. Return NULL if memory runs out. */
+/* Start to execute admin commands. */
 struct admin_commands *admin_commands_new(struct bk_loop *loop,
     const struct admin_commands_config *config);
 /* Block until the bookie has applied the admin flags that it finds in the

@@ -2,6 +2,7 @@
 #include "bk-bookied/daemon/admin_socket.h"
 #include "base/file/own_file.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "loop/core/addr.h"
 
 #include <errno.h>
@@ -138,10 +139,8 @@ struct admin_socket *
 admin_socket_new(struct bk_loop *loop, const char *dir,
     const struct admin_socket_events *events, void *arg)
 {
-	struct admin_socket *a = calloc(1, sizeof(*a));
+	struct admin_socket *a = xcalloc(1, sizeof(*a));
 
-	if (a == NULL)
-		return (NULL);
 	a->events = events;
 	a->arg = arg;
 	if (path_of(dir, a->path) == -1 || (a->fd = bind_to(a->path)) == -1) {

@@ -7,6 +7,7 @@
  */
 #include "bk-bookied/daemon/bookie.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/collection/expiry.h"
 #include "bk-bookied/cluster/collection/gc.h"
 #include "bk-bookied/cluster/identity/id_lock.h"
@@ -294,9 +295,8 @@ print_metrics(struct bookie *b)
 
 	if (b->server == NULL || b->store == NULL)
 		return;
-	text = bk_metrics_json(bookie_metrics, b);
-	if (text != NULL)
-		(void)fprintf(stderr, "%s\n", text);
+	text = xnonnull(bk_metrics_json(bookie_metrics, b));
+	(void)fprintf(stderr, "%s\n", text);
 	free(text);
 }
 
@@ -432,11 +432,9 @@ finish(struct bookie *b)
 int
 bookie_run(struct options *o, const struct bk_inherited *in)
 {
-	struct bookie *b = calloc(1, sizeof(*b));
+	struct bookie *b = xcalloc(1, sizeof(*b));
 	int status;
 
-	if (b == NULL)
-		return (EX_OSERR);
 	b->options = o;
 	b->inherited = in;
 	bk_log_summarize();
@@ -474,11 +472,9 @@ bookie_run(struct options *o, const struct bk_inherited *in)
 int
 bookie_init(struct options *o, const struct bk_inherited *in)
 {
-	struct bookie *b = calloc(1, sizeof(*b));
+	struct bookie *b = xcalloc(1, sizeof(*b));
 	int status;
 
-	if (b == NULL)
-		return (EX_OSERR);
 	b->options = o;
 	b->inherited = in;
 	b->must_be_new = true;

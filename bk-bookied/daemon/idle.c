@@ -8,6 +8,7 @@
 #include "bk-bookied/daemon/idle.h"
 #include "base/file/dir.h"
 #include "base/file/own_file.h"
+#include "base/xalloc.h"
 #include "bk-bookied/daemon/admin_socket.h"
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/store/store.h"
@@ -230,10 +231,8 @@ idle_main(void *arg)
 struct idle *
 idle_new(const struct idle_config *config)
 {
-	struct idle *i = calloc(1, sizeof(*i));
+	struct idle *i = xcalloc(1, sizeof(*i));
 
-	if (i == NULL)
-		return (NULL);
 	i->config = *config;
 	i->used = bk_clock_now();
 	i->lock = -1;

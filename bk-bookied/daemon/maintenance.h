@@ -26,13 +26,13 @@ struct limbo_repair;
 struct store;
 struct maintenance;
 
-/* Create the object that executes the "compact" and "scrub" admin commands.
- * Return NULL if memory runs out. */
+/* Create the object that executes the "compact" and "scrub" admin commands. */
 struct maintenance *maintenance_new(struct bk_loop *loop, struct store *store,
     struct gc *gc, struct limbo_repair *limbo_repair);
 void maintenance_free(struct maintenance *u);
 
-/* Return whether the bookie has found corrupt or missing files that are not repaired yet. */
+/* Return whether the bookie has found corrupt or missing files that are not repaired
+ * yet. */
 bool maintenance_has_damage(struct store *store);
 /* Write the reply to "compact status" to `text`, of BK_ADMIN_CMD_TEXT_MAX bytes. */
 void maintenance_describe(struct store *store, struct gc *gc, char *text);

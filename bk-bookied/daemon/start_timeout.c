@@ -4,6 +4,7 @@
  */
 #include "bk-bookied/daemon/start_timeout.h"
 #include "base/os/thread.h"
+#include "base/xalloc.h"
 #include "loop/listen/listen.h"
 
 #include <pthread.h>
@@ -42,9 +43,9 @@ start_timeout_extend(void)
 {
 	struct start_timeout *e;
 
-	if (getenv("NOTIFY_SOCKET") == NULL ||
-	    (e = calloc(1, sizeof(*e))) == NULL)
+	if (getenv("NOTIFY_SOCKET") == NULL)
 		return (NULL);
+	e = xcalloc(1, sizeof(*e));
 	(void)pthread_mutex_init(&e->lock, NULL);
 	bk_cond_init(&e->change);
 	if (bk_thread_start(&e->thread, run, e) == 0)

@@ -1,8 +1,8 @@
 /* damage.c - a sorted array of the damaged places in the entry logs. */
 #include "bk-bookied/files/damage.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -26,10 +26,9 @@ struct damage {
 struct damage *
 damage_new(void)
 {
-	struct damage *d = calloc(1, sizeof(*d));
+	struct damage *d = xcalloc(1, sizeof(*d));
 
-	if (d != NULL)
-		(void)pthread_mutex_init(&d->lock, NULL);
+	(void)pthread_mutex_init(&d->lock, NULL);
 	return (d);
 }
 
@@ -74,8 +73,8 @@ damage_note(struct damage *d, const struct index_entry *extent)
 	size_t i = lock_at(d, extent->log, extent->offset);
 	int saved = errno;
 
-	if (!is_at(d, i, extent) &&
-	    BK_ARRAY_RESERVE(d->places, d->cap, d->n + 1) == 0) {
+	if (!is_at(d, i, extent)) {
+		XARRAY_RESERVE(d->places, d->cap, d->n + 1);
 		memmove(d->places + i + 1, d->places + i,
 		    (d->n++ - i) * sizeof(*d->places));
 		d->places[i] = (struct place){.extent = *extent};
@@ -131,18 +130,15 @@ damage_count(struct damage *d)
 	return (count);
 }
 
-int
+void
 damage_list(struct damage *d, uint32_t low, uint32_t high,
     struct index_entries *list)
 {
-	int r = 0;
-
 	for (size_t i = lock_at(d, low, 0);
-	     r == 0 && i < d->n && d->places[i].extent.log <= high; i++)
+	     i < d->n && d->places[i].extent.log <= high; i++)
 		if (d->places[i].extent.offset != 0)
-			r = index_entries_add(list, &d->places[i].extent);
+			index_entries_add(list, &d->places[i].extent);
 	(void)pthread_mutex_unlock(&d->lock);
-	return (r);
 }
 
 bool

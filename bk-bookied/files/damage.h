@@ -13,12 +13,10 @@
 
 struct damage;
 
-/* Return NULL if memory runs out. */
 struct damage *damage_new(void);
 void damage_free(struct damage *d);
 
-/* Record that an extent, or any part of a log, is unreadable. If memory runs out, nothing is
- * recorded until the damage is met again. errno is preserved. */
+/* Record that an extent, or any part of a log, is unreadable. errno is preserved. */
 void damage_note(struct damage *d, const struct index_entry *extent);
 void damage_note_log(struct damage *d, uint32_t log);
 /* Forget a log that has been removed. */
@@ -28,8 +26,8 @@ bool damage_is_known(struct damage *d);
 bool damage_has_log(struct damage *d, uint32_t log);
 /* Return how many places have ever been recorded. */
 uint64_t damage_count(struct damage *d);
-/* Append the damaged extents of the logs from `low` to `high`. Return -1 on ENOMEM. */
-int damage_list(struct damage *d, uint32_t low, uint32_t high,
+/* Append the damaged extents of the logs from `low` to `high`. */
+void damage_list(struct damage *d, uint32_t low, uint32_t high,
     struct index_entries *list);
 
 /* Record which entries of a damaged extent are needed, and leave `needed` empty. Return

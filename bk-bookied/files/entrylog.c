@@ -17,6 +17,7 @@
  */
 #include "bk-bookied/files/entrylog.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
 #include "bk-bookied/io/filenames.h"
@@ -81,16 +82,14 @@ put_header(struct entrylog *w)
 struct entrylog *
 entrylog_new(const char *dir, uint32_t number)
 {
-	struct entrylog *w = calloc(1, sizeof(*w));
+	struct entrylog *w = xcalloc(1, sizeof(*w));
 	char path[PATH_MAX];
 
-	if (w == NULL)
-		return (NULL);
 	*w = (struct entrylog){.dir = dir, .number = number, .fd = -1};
 	w->seed = randombytes_random();
 	w->cap = STEP;
-	w->buffer = aligned_alloc(DISK_BLOCK, w->cap);
-	if (w->buffer == NULL || temporary_path(w, path) == -1)
+	w->buffer = xnonnull(aligned_alloc(DISK_BLOCK, w->cap));
+	if (temporary_path(w, path) == -1)
 		goto fail;
 	w->fd = disk_open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
 	if (w->fd == -1)
@@ -171,9 +170,7 @@ reserve_buffer(struct entrylog *w, size_t len)
 	if (w->used + len <= w->cap)
 		return (0);
 	len = (len + w->used + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
-	grown = aligned_alloc(DISK_BLOCK, len);
-	if (grown == NULL)
-		return (-1);
+	grown = xnonnull(aligned_alloc(DISK_BLOCK, len));
 	memcpy(grown, w->buffer, w->used);
 	free(w->buffer);
 	w->buffer = grown;
@@ -539,9 +536,8 @@ entrylog_scan_part(int fd, uint32_t number, struct entrylog_scan *scan,
 		return (-1);
 	if (scan->offset < ENTRYLOG_HEADER)
 		scan->offset = ENTRYLOG_HEADER;
-	v.data = malloc(WINDOW);
-	if (v.data != NULL)
-		r = scan_to(&v, scan, scan->offset + bytes);
+	v.data = xmalloc(WINDOW);
+	r = scan_to(&v, scan, scan->offset + bytes);
 	free(v.data);
 	return (r);
 }

@@ -15,6 +15,7 @@
  */
 #include "bk-bookied/files/extent.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/io/keyed_hash.h"
 
 #include <string.h>
@@ -115,7 +116,7 @@ extent_convert_v1(struct bk_bytes extent, const struct index_entry *location,
 		r = bk_batch_add(&b, &e);
 	}
 	if (r == 0)
-		r = bk_batch_finish(&b, NULL, out);
+		xcheck(bk_batch_finish(&b, NULL, out));
 	bk_batch_builder_fini(&b);
 	return (r);
 }

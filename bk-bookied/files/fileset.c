@@ -1,6 +1,8 @@
 /* fileset.c - immutable sets of index files. */
 #include "bk-bookied/files/fileset.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 static struct fileset *
@@ -8,9 +10,8 @@ fileset_empty(size_t max)
 {
 	struct fileset *set;
 
-	set = calloc(1, sizeof(*set) + max * sizeof(struct index *));
-	if (set != NULL)
-		set->refs = 1;
+	set = xcalloc(1, sizeof(*set) + max * sizeof(struct index *));
+	set->refs = 1;
 	return (set);
 }
 
@@ -19,8 +20,6 @@ fileset_new(struct index *const *files, size_t n)
 {
 	struct fileset *set = fileset_empty(n);
 
-	if (set == NULL)
-		return (NULL);
 	for (size_t i = 0; i < n; i++)
 		set->files[set->n++] = index_ref(files[i]);
 	return (set);
@@ -56,8 +55,6 @@ fileset_with(const struct fileset *set, struct index *file)
 	struct fileset *with = fileset_empty(set->n + 1);
 	size_t i = 0;
 
-	if (with == NULL)
-		return (NULL);
 	while (i < set->n && index_low(set->files[i]) > index_high(file))
 		with->files[with->n++] = index_ref(set->files[i++]);
 	with->files[with->n++] = index_ref(file);

@@ -16,7 +16,7 @@ struct fileset {
 	struct index *files[];
 };
 
-/* Create a set that holds a reference to each file. Return NULL on ENOMEM. */
+/* Create a set that holds a reference to each file. */
 struct fileset *fileset_new(struct index *const *files, size_t n);
 struct fileset *fileset_ref(struct fileset *set);
 /* Release a reference. set may be NULL. */

@@ -4,8 +4,8 @@
  */
 #include "bk-bookied/files/index.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/bloom.h"
 #include "bk-bookied/files/index_format.h"
 #include "bk-bookied/files/index_impl.h"
@@ -52,8 +52,7 @@ load_replaced(struct index *ix, uint32_t number)
 	if (n > PAGE_REPLACED)
 		return (disk_damaged());
 	for (unsigned i = 0; i < n; i++) {
-		if (BK_ARRAY_GROW(ix->replaced, ix->nreplaced) == -1)
-			return (-1);
+		XARRAY_GROW(ix->replaced, ix->nreplaced);
 		ix->replaced[ix->nreplaced++] =
 		    bk_be32_get(page + PAGE_HEAD + (size_t)i * 4);
 	}
@@ -176,11 +175,9 @@ struct index *
 index_open(const char *dir, uint32_t low, uint32_t high)
 {
 	char path[PATH_MAX], name[FILENAME_SIZE];
-	struct index *ix = calloc(1, sizeof(*ix));
+	struct index *ix = xcalloc(1, sizeof(*ix));
 	int saved;
 
-	if (ix == NULL)
-		return (NULL);
 	ix->refs = 1;
 	ix->dir = dir;
 	ix->low = low;
@@ -266,13 +263,11 @@ index_replaced(const struct index *ix, size_t *n)
 	return (ix->replaced);
 }
 
-int
+void
 index_entries_add(struct index_entries *r, const struct index_entry *location)
 {
-	if (BK_ARRAY_RESERVE(r->items, r->cap, r->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(r->items, r->cap, r->n + 1);
 	r->items[r->n++] = *location;
-	return (0);
 }
 
 static int
@@ -378,9 +373,8 @@ match_page(const uint8_t *page, int64_t ledger_id, int64_t first, int64_t last,
 		if (!index_entry_decode(p, &location))
 			return (disk_damaged());
 		if (location.first <= last && location.last >= first &&
-		    location.log >= min_log &&
-		    index_entries_add(found, &location) == -1)
-			return (-1);
+		    location.log >= min_log)
+			index_entries_add(found, &location);
 	}
 	return (0);
 }

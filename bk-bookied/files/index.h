@@ -86,7 +86,7 @@ struct index_entries {
 	struct index_entry *items;
 	size_t n, cap;
 };
-int index_entries_add(struct index_entries *r,
+void index_entries_add(struct index_entries *r,
     const struct index_entry *location);
 void index_entries_sort_by_offset(struct index_entries *locations);
 /* Return whether `entries`, which must be sorted by offset, has an index entry
@@ -144,8 +144,8 @@ void index_page_ledgers(const struct index *ix, uint32_t page,
 /* An iterator over the index entries or the ledger states of one file. */
 struct index_cursor;
 enum index_kind { INDEX_ENTRIES = 1, INDEX_STATES = 2, INDEX_REPLACED = 3 };
-/* Create an iterator over the items of type `kind` in index file `ix`, which
- * must outlive the iterator. Return NULL if memory runs out. */
+/* Create an iterator over the items of type `kind` in index file `ix`, which must
+ * outlive the iterator. */
 struct index_cursor *index_cursor_new(const struct index *ix,
     enum index_kind kind);
 void index_cursor_free(struct index_cursor *c);

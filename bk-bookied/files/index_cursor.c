@@ -4,6 +4,8 @@
 #include "bk-bookied/files/index_impl.h"
 #include "bk-bookied/io/disk.h"
 
+#include "base/xalloc.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -37,19 +39,12 @@ page_number(const struct index_cursor *c, size_t i)
 struct index_cursor *
 index_cursor_new(const struct index *ix, enum index_kind kind)
 {
-	struct index_cursor *c = calloc(1, sizeof(*c));
+	struct index_cursor *c = xcalloc(1, sizeof(*c));
 
-	if (c == NULL)
-		return (NULL);
 	c->ix = ix;
 	c->kind = kind;
 	c->n = kind == INDEX_ENTRIES ? ix->npage_keys : ix->nstate_pages;
-	c->pages = malloc((size_t)CURSOR_PAGES * INDEX_PAGE);
-	if (c->pages == NULL) {
-		free(c);
-		errno = ENOMEM;
-		return (NULL);
-	}
+	c->pages = xmalloc((size_t)CURSOR_PAGES * INDEX_PAGE);
 	return (c);
 }
 
@@ -169,11 +164,8 @@ index_entries_of_log(const struct index *ix, uint32_t log,
 	int r = -1;
 
 	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
-		if (location.log == log &&
-		    index_entries_add(found, &location) == -1) {
-			r = -1;
-			break;
-		}
+		if (location.log == log)
+			index_entries_add(found, &location);
 	index_cursor_free(c);
 	return (r);
 }

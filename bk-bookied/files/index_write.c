@@ -9,6 +9,8 @@
 #include "bk-bookied/io/disk_hint.h"
 #include "bk-bookied/io/filenames.h"
 
+#include "base/xalloc.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
@@ -71,10 +73,8 @@ index_writer_new(const char *dir, uint32_t low, uint32_t high, uint32_t tier,
     uint64_t position, size_t nledgers)
 {
 	char path[PATH_MAX], temporary[FILENAME_SIZE];
-	struct index_writer *w = calloc(1, sizeof(*w));
+	struct index_writer *w = xcalloc(1, sizeof(*w));
 
-	if (w == NULL)
-		return (NULL);
 	w->dir = dir;
 	w->low = low;
 	w->high = high;
@@ -89,12 +89,11 @@ index_writer_new(const char *dir, uint32_t low, uint32_t high, uint32_t tier,
 	page_reset(&w->states);
 	page_reset(&w->replaced);
 	w->filter_size = bloom_size(nledgers);
-	w->filter = calloc(1, w->filter_size);
-	w->buffer = malloc((size_t)BUFFER_PAGES * INDEX_PAGE);
+	w->filter = xcalloc(1, w->filter_size);
+	w->buffer = xmalloc((size_t)BUFFER_PAGES * INDEX_PAGE);
 	filename_index(w->name, low, high);
 	filename_temporary(temporary, w->name);
-	if (w->filter == NULL || w->buffer == NULL ||
-	    disk_path(path, dir, temporary) == -1)
+	if (disk_path(path, dir, temporary) == -1)
 		goto fail;
 	w->fd = disk_open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
 	if (w->fd != -1)
@@ -172,7 +171,7 @@ first_overlapping_page(struct index_writer *w, int64_t ledger_id, int64_t first)
 /* Record that `reach` is the highest entry id of this ledger on the current
  * page. first_overlapping_page() later uses these records to find the pages
  * whose id ranges overlap. */
-static int
+static void
 note_reach(struct index_writer *w, int64_t ledger_id, int64_t reach)
 {
 	if (ledger_id != w->ledger_id) {
@@ -180,10 +179,8 @@ note_reach(struct index_writer *w, int64_t ledger_id, int64_t reach)
 		w->reach_at = 0;
 		w->ledger_id = ledger_id;
 	}
-	if (bk_buf_put_u32(&w->reaches, w->npages) == -1 ||
-	    bk_buf_put_u64(&w->reaches, (uint64_t)reach) == -1)
-		return (-1);
-	return (0);
+	xbuf_put_u32(&w->reaches, w->npages);
+	xbuf_put_u64(&w->reaches, (uint64_t)reach);
 }
 
 static int
@@ -193,11 +190,10 @@ finish_page(struct index_writer *w, struct page *p, enum index_kind kind,
 	bk_be16_put(p->bytes + 4, (uint16_t)kind);
 	bk_be16_put(p->bytes + 6, (uint16_t)p->count);
 	bk_be32_put(p->bytes, page_checksum(w->seed, w->npages, p->bytes));
-	if (bk_buf_put_u64(&w->table, (uint64_t)p->ledger_id) == -1 ||
-	    bk_buf_put_u64(&w->table, (uint64_t)p->first) == -1 ||
-	    bk_buf_put_u32(&w->table, from) == -1 ||
-	    bk_buf_put_u32(&w->table, kind) == -1)
-		return (-1);
+	xbuf_put_u64(&w->table, (uint64_t)p->ledger_id);
+	xbuf_put_u64(&w->table, (uint64_t)p->first);
+	xbuf_put_u32(&w->table, from);
+	xbuf_put_u32(&w->table, kind);
 	memcpy(w->buffer + w->used, p->bytes, INDEX_PAGE);
 	w->used += INDEX_PAGE;
 	w->npages++;
@@ -213,8 +209,7 @@ finish_entry_page(struct index_writer *w, int64_t last_ledger)
 	struct page *p = &w->locations;
 	uint32_t from = first_overlapping_page(w, p->ledger_id, p->first);
 
-	if (note_reach(w, last_ledger, p->reach) == -1)
-		return (-1);
+	note_reach(w, last_ledger, p->reach);
 	return (finish_page(w, p, INDEX_ENTRIES, from));
 }
 

@@ -1,6 +1,7 @@
 /* loaded.c - reads extents into memory and finds entries in them. */
 #include "bk-bookied/files/loaded.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
 
@@ -11,10 +12,8 @@
 static struct loaded_extent *
 loaded_new(const struct index_entry *location, size_t len)
 {
-	struct loaded_extent *x = malloc(sizeof(*x) + len);
+	struct loaded_extent *x = xmalloc(sizeof(*x) + len);
 
-	if (x == NULL)
-		return (NULL);
 	memset(x, 0, sizeof(*x));
 	x->refs = 1;
 	x->location = *location;
@@ -27,8 +26,7 @@ loaded_extent_copy(const struct index_entry *location, struct bk_bytes batch)
 {
 	struct loaded_extent *x = loaded_new(location, batch.len);
 
-	if (x != NULL)
-		memcpy(x->data, batch.data, batch.len);
+	memcpy(x->data, batch.data, batch.len);
 	return (x);
 }
 
@@ -81,7 +79,7 @@ read_checked(struct logs *logs, const struct index_entry *location, size_t len,
 	if (logs_acquire(logs, location->log, may_wait, &use) == -1)
 		return (NULL);
 	x = loaded_new(location, len);
-	r = x == NULL ? -1 : read_bytes(&use, may_wait, x);
+	r = read_bytes(&use, may_wait, x);
 	if (r == 0 && !check(x->batch, use.seed, location))
 		r = disk_damaged();
 	saved = errno;
@@ -199,7 +197,8 @@ loaded_batch_ids(struct bk_bytes batch, struct bk_zstd *z, struct bk_runs *ids)
 	int r = open_batch(&reader, z, batch), error = r == -1 ? errno : ENOMEM;
 
 	while (r == 0 && (e = bk_batch_next(&reader)) != NULL)
-		r = bk_runs_add(ids, e->header.entry_id, e->header.entry_id);
+		xcheck(
+		    bk_runs_add(ids, e->header.entry_id, e->header.entry_id));
 	bk_batch_reader_fini(&reader);
 	errno = error;
 	return (r);
@@ -215,7 +214,8 @@ loaded_extent_ids(struct logs *logs, const struct index_entry *location,
 	if (loaded_extent_read(logs, location, may_wait, &x) == -1)
 		return (-1);
 	if (index_entry_is_dense(location)) {
-		r = bk_runs_add(ids, location->first, location->last);
+		xcheck(bk_runs_add(ids, location->first, location->last));
+		r = 0;
 		errno = ENOMEM;
 	} else
 		r = loaded_batch_ids(x->batch, z, ids);

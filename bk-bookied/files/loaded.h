@@ -49,7 +49,7 @@ int loaded_extent_read(struct logs *logs, const struct index_entry *location,
  * as for loaded_extent_read(). */
 int loaded_extent_check_head(struct logs *logs,
     const struct index_entry *location);
-/* Make a loaded extent from a copy of `batch`. Return NULL if memory runs out. */
+/* Make a loaded extent from a copy of `batch`. */
 struct loaded_extent *loaded_extent_copy(const struct index_entry *location,
     struct bk_bytes batch);
 void loaded_extent_unref(struct loaded_extent *x);

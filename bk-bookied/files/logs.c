@@ -1,8 +1,8 @@
 /* logs.c - a sorted array of entry logs, with an LRU list of the open ones. */
 #include "bk-bookied/files/logs.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
@@ -47,12 +47,9 @@ struct logs {
 struct logs *
 logs_new(size_t open_max)
 {
-	struct logs *logs = calloc(1, sizeof(*logs));
+	struct logs *logs = xcalloc(1, sizeof(*logs));
 
-	if (logs == NULL || (logs->damage = damage_new()) == NULL) {
-		free(logs);
-		return (NULL);
-	}
+	logs->damage = damage_new();
 	(void)pthread_mutex_init(&logs->lock, NULL);
 	TAILQ_INIT(&logs->open);
 	logs->open_max = open_max;
@@ -289,45 +286,35 @@ add_replaced(struct logs *logs, uint32_t number)
 	logs->nreplaced++;
 }
 
-int
+void
 logs_mark_replaced(struct logs *logs, uint32_t number)
 {
-	int r;
-
 	(void)pthread_mutex_lock(&logs->lock);
-	r = BK_ARRAY_RESERVE(logs->replaced, logs->replaced_cap,
-	    logs->nreplaced + 1);
-	if (r == 0)
-		add_replaced(logs, number);
+	XARRAY_RESERVE(logs->replaced, logs->replaced_cap, logs->nreplaced + 1);
+	add_replaced(logs, number);
 	(void)pthread_mutex_unlock(&logs->lock);
-	return (r);
 }
 
 int
 logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced)
 {
-	struct log *log = malloc(sizeof(*log));
+	struct log *log = xmalloc(sizeof(*log));
 	int r = -1;
 
-	if (log == NULL)
-		return (-1);
 	*log = (struct log){.dir = dir,
 	    .number = number,
 	    .bytes = bytes,
 	    .fd = -1};
 	(void)pthread_mutex_lock(&logs->lock);
-	if (BK_ARRAY_RESERVE(logs->logs, logs->cap, logs->n + 1) == 0 &&
-	    BK_ARRAY_RESERVE(logs->replaced, logs->replaced_cap,
-		logs->nreplaced + nreplaced) == 0) {
-		insert(logs, log);
-		for (size_t i = 0; i < nreplaced; i++)
-			add_replaced(logs, replaced[i]);
-		r = 0;
-	}
+	XARRAY_RESERVE(logs->logs, logs->cap, logs->n + 1);
+	XARRAY_RESERVE(logs->replaced, logs->replaced_cap,
+	    logs->nreplaced + nreplaced);
+	insert(logs, log);
+	for (size_t i = 0; i < nreplaced; i++)
+		add_replaced(logs, replaced[i]);
+	r = 0;
 	(void)pthread_mutex_unlock(&logs->lock);
-	if (r == -1)
-		free(log);
 	return (r);
 }
 
@@ -355,22 +342,21 @@ logs_dir(struct logs *logs, uint32_t number)
 	return (dir);
 }
 
-int
+void
 logs_list(struct logs *logs, struct log_info **list, size_t *n)
 {
 	struct log_info *items;
 
 	(void)pthread_mutex_lock(&logs->lock);
 	*n = logs->n;
-	items = malloc((logs->n + 1) * sizeof(*items));
-	for (size_t i = 0; items != NULL && i < logs->n; i++)
+	items = xmalloc((logs->n + 1) * sizeof(*items));
+	for (size_t i = 0; i < logs->n; i++)
 		items[i] = (struct log_info){logs->logs[i]->number,
 		    logs->logs[i]->bytes,
 		    is_replaced(logs, logs->logs[i]->number),
 		    logs->logs[i]->is_preserved};
 	(void)pthread_mutex_unlock(&logs->lock);
 	*list = items;
-	return (items == NULL ? -1 : 0);
 }
 
 /* Close idle logs in LRU order until fewer than open_max are open. */

@@ -15,8 +15,8 @@ struct manifest;
 
 #define LOGS_OPEN_MAX 256
 
-/* Create a set that keeps at most open_max idle logs open. Directory names
- * passed to the set must outlive it. Return NULL if memory runs out. */
+/* Create a set that keeps at most open_max idle logs open. Directory names passed to
+ * the set must outlive it. */
 struct logs *logs_new(size_t open_max);
 void logs_free(struct logs *logs);
 
@@ -45,9 +45,9 @@ int logs_remove(struct logs *logs, uint32_t number, int *fd);
 bool logs_has(struct logs *logs, uint32_t number);
 /* Return the directory of a log, or NULL if the log is unknown or replaced. */
 const char *logs_dir(struct logs *logs, uint32_t number);
-/* Mark a log as replaced by compaction. The log is then obsolete, and it is not
- * an error if its file is missing. Return -1 if memory runs out. */
-int logs_mark_replaced(struct logs *logs, uint32_t number);
+/* Mark a log as replaced by compaction. The log is then obsolete, and it is not an
+ * error if its file is missing. */
+void logs_mark_replaced(struct logs *logs, uint32_t number);
 /* Add the output log of a compaction and mark the input logs as replaced, in
  * one atomic step. Return -1 with nothing changed if memory runs out. */
 int logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
@@ -64,8 +64,8 @@ struct log_info {
 	bool is_replaced;
 	bool is_preserved;
 };
-/* List all logs by number. The caller frees *list. Return -1 on ENOMEM. */
-int logs_list(struct logs *logs, struct log_info **list, size_t *n);
+/* List all logs by number. The caller frees *list. */
+void logs_list(struct logs *logs, struct log_info **list, size_t *n);
 
 /* A handle on an open log, valid until logs_release(). */
 struct log_handle {

@@ -2,6 +2,7 @@
 #include "bk-bookied/files/lookup.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "loop/core/loop.h"
 
 #include <errno.h>
@@ -150,7 +151,8 @@ add_superseded(const struct lookup *l, const struct index_entry *newer,
 			return (-1);
 	}
 	errno = ENOMEM;
-	return (bk_runs_add(&x->superseded, newer->first, newer->last));
+	xcheck(bk_runs_add(&x->superseded, newer->first, newer->last));
+	return (0);
 }
 
 /*
@@ -168,10 +170,13 @@ find_superseded(const struct lookup *l, size_t nfiles, struct loaded_extent *x,
 	locations->n = 0;
 	for (size_t i = 0; i < nfiles; i++)
 		if (index_find(l->set->files[i], l->ledger_id, r->first,
-			r->last, r->log, l->may_wait, locations, &damage) == -1)
-			return (errno == EAGAIN ?
-				-1 :
-				bk_runs_add(&x->superseded, r->first, r->last));
+			r->last, r->log, l->may_wait, locations,
+			&damage) == -1) {
+			if (errno == EAGAIN)
+				return (-1);
+			xcheck(bk_runs_add(&x->superseded, r->first, r->last));
+			return (0);
+		}
 	for (size_t i = 0; i < locations->n; i++)
 		if (newest_first(&locations->items[i], r) < 0 &&
 		    add_superseded(l, &locations->items[i], x) == -1)
@@ -229,7 +234,7 @@ list_range(const struct lookup *l, int64_t first, int64_t last,
 		qsort(list->items, kept, sizeof(*list->items), by_index_order);
 }
 
-int
+void
 lookup_batches(const struct lookup *l, const struct loaded_extent *found,
     int64_t last, size_t max_size, struct bk_buf *out)
 {
@@ -237,10 +242,10 @@ lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 	int64_t end = found->location.last;
 	int64_t deadline = bk_clock_now() + COLLECT_MAX;
 	struct loaded_extent *x;
-	int r = bk_buf_put(out, found->batch.data, found->batch.len);
 
-	if (r == -1 || end >= last || found->batch.len >= max_size)
-		return (r);
+	xbuf_put(out, found->batch.data, found->batch.len);
+	if (end >= last || found->batch.len >= max_size)
+		return;
 	/*
 	 * List the extents that follow `found`, up to entry id `last`. The loop
 	 * below appends their batches, but stops where two extents overlap,
@@ -249,7 +254,7 @@ lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 	 * entries after `last`.
 	 */
 	list_range(l, end + 1, last, &list);
-	for (size_t i = 0; r == 0 && i < list.n; i++) {
+	for (size_t i = 0; i < list.n; i++) {
 		const struct index_entry *next = &list.items[i];
 
 		if (next->first <= end ||
@@ -258,12 +263,11 @@ lookup_batches(const struct lookup *l, const struct loaded_extent *found,
 		    bk_clock_now() >= deadline ||
 		    loaded_extent_read(l->logs, next, l->may_wait, &x) == -1)
 			break;
-		r = bk_buf_put(out, x->batch.data, x->batch.len);
+		xbuf_put(out, x->batch.data, x->batch.len);
 		loaded_extent_unref(x);
 		end = next->last;
 	}
 	index_entries_fini(&list);
-	return (r);
 }
 
 bool

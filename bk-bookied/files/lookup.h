@@ -51,14 +51,11 @@ enum lookup_result {
  * reference to the extent *found. */
 enum lookup_result lookup_entry(struct lookup *l, struct loaded_extent **found);
 
-/*
- * Append the entry batch of `found`, the result of lookup_entry(), to `out`.
- * Then append the ledger's following batches, up to the batch that contains
- * entry `last`, while `out` stays within `max_size` bytes. Stop early at an
- * extent that is unreadable or overlaps another extent, or if the disk is slow.
- * Return -1 if memory runs out.
- */
-int lookup_batches(const struct lookup *l, const struct loaded_extent *found,
+/* Append the entry batch of `found`, the result of lookup_entry(), to `out`. Then
+ * append the ledger's following batches, up to the batch that contains entry `last`,
+ * while `out` stays within `max_size` bytes. Stop early at an extent that is
+ * unreadable or overlaps another extent, or if the disk is slow. */
+void lookup_batches(const struct lookup *l, const struct loaded_extent *found,
     int64_t last, size_t max_size, struct bk_buf *out);
 
 /*

@@ -2,6 +2,7 @@
 #include "bk-bookied/files/marks.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 
@@ -53,7 +54,7 @@ marks_init(struct marks *m, const char *dir)
 	is_known = read(fd, magic, MAGIC_SIZE) == MAGIC_SIZE &&
 	    memcmp(magic, MAGIC, MAGIC_SIZE) == 0;
 	while (is_known && records->end < RECORDS_MAX &&
-	    (to = bk_buf_reserve(records, READ_SIZE)) != NULL &&
+	    (to = xbuf_reserve(records, READ_SIZE)) != NULL &&
 	    (n = read(fd, to, READ_SIZE)) > 0)
 		bk_buf_commit(records, (size_t)n);
 	(void)close(fd);
@@ -115,8 +116,7 @@ void
 marks_add(struct marks *m, struct logs *logs, uint32_t log, uint64_t bytes)
 {
 	forget_removed(&m->records, logs);
-	if (bk_buf_put_u64(&m->records, record_of(log, bytes)) == -1)
-		return;
+	xbuf_put_u64(&m->records, record_of(log, bytes));
 	sort_records(&m->records);
 	if (save(m) == 0)
 		return;

@@ -3,7 +3,8 @@
  */
 #include "bk-bookied/files/walk.h"
 
-#include <errno.h>
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* One input file and its next item. */
@@ -28,19 +29,11 @@ struct walk {
 struct walk *
 walk_new(struct index *const *files, size_t n, enum index_kind kind)
 {
-	struct walk *w = calloc(1, sizeof(*w) + n * sizeof(struct source));
+	struct walk *w = xcalloc(1, sizeof(*w) + n * sizeof(struct source));
 
-	if (w == NULL)
-		return (NULL);
 	w->kind = kind;
-	for (; w->n < n; w->n++) {
+	for (; w->n < n; w->n++)
 		w->sources[w->n].cursor = index_cursor_new(files[w->n], kind);
-		if (w->sources[w->n].cursor == NULL) {
-			walk_free(w);
-			errno = ENOMEM;
-			return (NULL);
-		}
-	}
 	return (w);
 }
 

@@ -9,9 +9,8 @@
 
 struct walk;
 
-/* Create an iterator over the items of type `kind` in `n` index files. `files`
- * must be ordered newest first and must outlive the iterator. Return NULL if
- * memory runs out. */
+/* Create an iterator over the items of type `kind` in `n` index files. `files` must be
+ * ordered newest first and must outlive the iterator. */
 struct walk *walk_new(struct index *const *files, size_t n,
     enum index_kind kind);
 void walk_free(struct walk *w);

@@ -7,6 +7,8 @@
 #include "bk-bookied/gate/gate.h"
 #include "meta/store/meta_queue.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 #define SEQUENCE_DIGITS 10
@@ -81,13 +83,8 @@ on_result(void *arg, enum bk_status status, const struct bk_meta_reply *reply)
 void
 gate_call_directly(struct gate_client *c, struct bk_meta_call *call)
 {
-	struct direct_call *d = malloc(sizeof(*d));
+	struct direct_call *d = xmalloc(sizeof(*d));
 
-	if (d == NULL) {
-		bk_meta_call_free(call);
-		gate_client_close(c);
-		return;
-	}
 	*d = (struct direct_call){c, call};
 	call->guest = c->session->id;
 	gate_call_submit(c, call, on_result, d);

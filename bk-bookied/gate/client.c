@@ -3,6 +3,8 @@
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
 
+#include "base/xalloc.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -277,11 +279,10 @@ count_strangers(const struct gate_client *c)
 static int
 serve(void *arg, int fd)
 {
-	struct gate_client *c = calloc(1, sizeof(*c));
+	struct gate_client *c = xcalloc(1, sizeof(*c));
 	struct gate *gate = arg;
 
-	if (c == NULL ||
-	    bk_server_conn_init(&c->peer, &gate->conns, fd, c) == -1) {
+	if (bk_server_conn_init(&c->peer, &gate->conns, fd, c) == -1) {
 		free(c);
 		return (-1);
 	}
@@ -393,7 +394,7 @@ gate_clients_close(struct gate *gate)
 			on_end(c, BK_CONN_CLOSED, "");
 }
 
-int
+void
 gate_clients_init(struct gate *gate, struct bk_trust *trust)
 {
 	static const struct bk_conn_events events = {.frame = on_frame,
@@ -411,5 +412,5 @@ gate_clients_init(struct gate *gate, struct bk_trust *trust)
 	    .serve = serve,
 	    .arg = gate,
 	    .max = gate_options_connections(gate->options, gate->is_embedded)};
-	return (bk_conn_set_init(&gate->conns));
+	xcheck(bk_conn_set_init(&gate->conns));
 }

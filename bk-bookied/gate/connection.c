@@ -1,5 +1,8 @@
-/* connection.c - sends frames to a client, bounds its buffers, and closes its connection. */
+/* connection.c - sends frames to a client, bounds its buffers, and closes its
+ * connection. */
 #include "bk-bookied/gate/gate.h"
+
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -10,7 +13,8 @@
 #define CLOSING_OUTPUT 4096
 /* The most bytes that the connections of one limited key may have in buffers. */
 #define KEY_BUFFERS ((size_t)32 << 20)
-/* While a limited key has this many calls in queues, each connection may queue only one. */
+/* While a limited key has this many calls in queues, each connection may queue only
+ * one. */
 #define KEY_REQUESTS 128
 
 void
@@ -52,29 +56,23 @@ gate_client_send(struct gate_client *c, const struct bk_gate_frame *f)
 	if (c->is_closed)
 		return;
 	c->spoke = bk_clock_coarse();
-	if (bk_gate_encode(f, bk_conn_out(c->peer.conn)) == -1)
-		gate_client_close(c);
-	else
-		bk_conn_flush(c->peer.conn);
+	xcheck(bk_gate_encode(f, bk_conn_out(c->peer.conn)));
+	bk_conn_flush(c->peer.conn);
 }
 
 void
 gate_client_send_encoded(struct gate_client *c, struct bk_bytes frames)
 {
 	c->spoke = bk_clock_coarse();
-	if (bk_buf_put(bk_conn_out(c->peer.conn), frames.data, frames.len) ==
-	    -1)
-		gate_client_close(c);
-	else
-		bk_conn_flush(c->peer.conn);
+	xbuf_put(bk_conn_out(c->peer.conn), frames.data, frames.len);
+	bk_conn_flush(c->peer.conn);
 }
 
 void
 gate_request_append(struct gate_request *r, const struct bk_gate_frame *f)
 {
 	assert(r->state == REQUEST_DONE);
-	if (bk_gate_encode(f, &r->output) == -1)
-		gate_client_close(r->client);
+	xcheck(bk_gate_encode(f, &r->output));
 }
 
 /* Update the totals after c->watches, which had `before` entries, has changed. */
@@ -85,7 +83,8 @@ count_watches(struct gate_client *c, size_t before)
 	c->gate->nwatches += c->watches.n - before;
 }
 
-/* An event must follow the reply that has set its watch, even if that reply is held back. */
+/* An event must follow the reply that has set its watch, even if that reply is held
+ * back. */
 static void
 send_event(struct gate_client *c, const struct bk_gate_frame *f)
 {
@@ -130,11 +129,9 @@ gate_client_note_watch(struct gate_client *c, const struct bk_meta_call *call,
 
 	if (!bk_gate_sets_watch(call, status, &kind))
 		return;
-	if (bk_watches_add(&c->watches, call->path, kind, watch,
-		&(struct bk_watch_seen){0}) == -1)
-		gate_client_close(c);
-	else
-		count_watches(c, before);
+	xcheck(bk_watches_add(&c->watches, call->path, kind, watch,
+	    &(struct bk_watch_seen){0}));
+	count_watches(c, before);
 }
 
 /* The functions below close a connection. */

@@ -189,7 +189,8 @@ void gate_store_close(struct gate *gate);
 bool gate_link_read_ticket(struct gate_session *s, struct bk_bytes ticket);
 /* Block while that session is resumed. Start a new one if it has expired. */
 enum bk_status gate_link_open(struct gate_client *c);
-/* Return whether the session's fence already allows for `bytes` more of ephemeral paths. */
+/* Return whether the session's fence already allows for `bytes` more of ephemeral
+ * paths. */
 bool gate_link_has_room(const struct gate_session *s, size_t bytes);
 /* Block while the session's fence records `bytes` more of ephemeral paths. Return
  * BK_ETOOBIG if the link has too many. */
@@ -203,8 +204,8 @@ void gate_revocations_stop(struct gate *gate);
 
 /* Functions in client.c. */
 
-/* Set up gate->conns. Return 0, or -1 when out of memory. */
-int gate_clients_init(struct gate *gate, struct bk_trust *trust);
+/* Set up gate->conns. */
+void gate_clients_init(struct gate *gate, struct bk_trust *trust);
 /* Send heartbeats, and note the clients' signs of life. Call this every GATE_TICK. */
 void gate_clients_tick(struct gate *gate);
 /* Free all clients at once, without ending their sessions. */
@@ -241,7 +242,8 @@ void gate_client_close(struct gate_client *c);
 /* Log a refusal, and close the connection with that explanation. */
 void gate_client_refuse(struct gate_client *c, enum bk_status status,
     const char *why);
-/* Close the connection because the store has failed, so that the client tries another gate. */
+/* Close the connection because the store has failed, so that the client tries another
+ * gate. */
 void gate_client_dismiss(struct gate_client *c, enum bk_status status);
 /* Return whether a client that is not closed has too much unsent output. */
 bool gate_client_is_congested(const struct gate_client *c);
@@ -285,9 +287,8 @@ void gate_queue_cancel(struct gate_client *c);
 
 /* Functions in sessions.c. */
 
-/* Delete the nodes that an earlier gate's sessions may have left. Return 0, or -1 when out
- * of memory. */
-int gate_sessions_init(struct gate *gate);
+/* Delete the nodes that an earlier gate's sessions may have left. */
+void gate_sessions_init(struct gate *gate);
 /* Give the client the session of `ticket`, or a new one. Return BK_OK, BK_ENOMEM,
  * BK_ETOOMANY if its key has too many, or BK_ESESSION if the ticket is not valid. */
 enum bk_status gate_session_attach(struct gate_client *c,

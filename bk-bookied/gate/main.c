@@ -1,5 +1,6 @@
 /* main.c - starts bk-gate, handles its signals and shuts it down. */
 #include "base/os/env_list.h"
+#include "base/xalloc.h"
 #include "bk-bookied/gate/gate.h"
 #include "config/keys/trust_config.h"
 #include "daemon/admission/follow.h"
@@ -130,8 +131,8 @@ on_signal(void *arg, int signo)
 	if (signo == SIGHUP) {
 		reload(d);
 	} else if (signo == SIGUSR1) {
-		if ((text = bk_metrics_json(list_metrics, &d->gate)) != NULL)
-			(void)fprintf(stderr, "%s\n", text);
+		text = xnonnull(bk_metrics_json(list_metrics, &d->gate));
+		(void)fprintf(stderr, "%s\n", text);
 		free(text);
 	} else {
 		bk_log(BK_LOG_INFO, "received signal %d; shutting down", signo);
@@ -195,11 +196,12 @@ serve(struct daemon *d)
 			 on_signal, d)) == NULL)
 			return (fail(EX_OSERR, strerror(errno)));
 	d->web = bk_web_new(loop, &d->web_sockets, &pages, gate);
-	if ((d->web == NULL && errno != 0) ||
-	    (d->tick = bk_timer_new(loop, on_tick, d)) == NULL ||
-	    gate_sessions_init(gate) == -1 ||
-	    gate_clients_init(gate, trust) == -1 ||
-	    gate_revocations_start(gate) == -1 ||
+	if ((d->web == NULL && errno != 0))
+		return (fail(EX_OSERR, strerror(errno)));
+	d->tick = xnonnull(bk_timer_new(loop, on_tick, d));
+	gate_sessions_init(gate);
+	gate_clients_init(gate, trust);
+	if (gate_revocations_start(gate) == -1 ||
 	    bk_conn_set_listen(&gate->conns, &d->sockets) == -1)
 		return (fail(EX_OSERR, strerror(errno)));
 	d->watchdog = bk_watchdog_new(loop);

@@ -12,12 +12,15 @@
  */
 #include "bk-bookied/gate/gate.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A checked write waits this long for the checks of the next calls, to share their commit. */
+/* A checked write waits this long for the checks of the next calls, to share their
+ * commit. */
 static constexpr int64_t LINGER = 5 * BK_MS;
 
 /* The functions below check a call. */
@@ -343,18 +346,14 @@ gate_queue_add(struct gate_client *c, const struct bk_meta_call *call,
 	struct gate_request *r;
 
 	if (c->waker == nullptr)
-		c->waker = bk_timer_new(c->gate->loop, advance, c);
-	if (c->waker == nullptr || (r = malloc(sizeof(*r))) == nullptr) {
-		gate_client_close(c);
-		return;
-	}
+		c->waker = xnonnull(bk_timer_new(c->gate->loop, advance, c));
+	r = xmalloc(sizeof(*r));
 	*r = (struct gate_request){.client = c,
 	    .account = c->session->account,
 	    .scope = rules_scope_of(c->rules, call),
 	    .lock_bytes = gate_call_ephemeral_bytes(call)};
 	TAILQ_INSERT_TAIL(&c->queue, r, next);
 	r->account->nrequests++;
-	if (bk_buf_put(&r->frame, bytes.data, bytes.len) == -1)
-		gate_client_close(c);
+	xbuf_put(&r->frame, bytes.data, bytes.len);
 	gate_queue_wake(c);
 }

@@ -1,6 +1,7 @@
 /* report.c - probes the gate's own ZooKeeper for "bk-ledger status" and the scripts. */
 #include "bk-bookied/gate/report.h"
 
+#include "base/xalloc.h"
 #include "meta/store/meta.h"
 #include "meta/zk/zk_hosts.h"
 
@@ -83,16 +84,17 @@ struct gate_report *
 gate_report_new(struct bk_loop *loop, const char *cluster,
     const struct bk_gate_frame *probe, gate_report_cb *done, void *arg)
 {
-	struct gate_report *r = malloc(sizeof(*r));
+	struct gate_report *r = xmalloc(sizeof(*r));
 	struct bk_cluster_uri uri;
 	const char *why;
 	bool is_zookeeper;
 
-	if (r == NULL || bk_cluster_uri_parse(cluster, &uri, &why) == -1) {
+	if (bk_cluster_uri_parse(cluster, &uri, &why) == -1) {
 		free(r);
 		return (NULL);
 	}
-	*r = (struct gate_report){.timer = bk_timer_new(loop, poll_probes, r),
+	*r = (struct gate_report){.timer = xnonnull(
+				      bk_timer_new(loop, poll_probes, r)),
 	    .wants_session = probe->digests.wants_session,
 	    .done = done,
 	    .arg = arg};

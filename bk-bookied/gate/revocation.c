@@ -8,6 +8,8 @@
 #include "meta/gate/gate_owner.h"
 #include "meta/store/meta_queue.h"
 
+#include "base/xalloc.h"
+
 #define RETRY_DELAY (500 * BK_MS)
 /* If closing a resumed session fails, it expires after this time. */
 #define RESUMED_TIMEOUT (4 * BK_SECOND)
@@ -49,9 +51,9 @@ end_in_zookeeper(struct gate *gate, struct bk_zk_link *zk)
 	    on_link_state, &step, &status, &why);
 
 	if (link != NULL &&
-	    bk_event_wait(env, &step, RESUMED_TIMEOUT) == BK_OK &&
-	    (call = bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
-		 (struct bk_bytes){}, on_ended, &step)) != NULL) {
+	    bk_event_wait(env, &step, RESUMED_TIMEOUT) == BK_OK) {
+		call = xnonnull(bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
+		    (struct bk_bytes){}, on_ended, &step));
 		bk_meta_queue_submit(link, call);
 		(void)bk_event_wait(env, &step, RESUMED_TIMEOUT);
 	}

@@ -7,6 +7,8 @@
 #include "meta/lmdb/lmdb_guest.h"
 #include "meta/store/meta_queue.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <sodium.h>
@@ -26,10 +28,9 @@ account_of(struct gate_client *c)
 	LIST_FOREACH(a, &c->gate->accounts, next)
 		if (memcmp(a->key, key, sizeof(a->key)) == 0)
 			return (a);
-	if ((a = calloc(1, sizeof(*a))) != NULL) {
-		memcpy(a->key, key, sizeof(a->key));
-		LIST_INSERT_HEAD(&c->gate->accounts, a, next);
-	}
+	a = xcalloc(1, sizeof(*a));
+	memcpy(a->key, key, sizeof(a->key));
+	LIST_INSERT_HEAD(&c->gate->accounts, a, next);
 	return (a);
 }
 
@@ -48,10 +49,8 @@ find(struct gate_account *a, struct bk_bytes ticket)
 static struct gate_session *
 start(struct gate *gate, struct gate_account *a)
 {
-	struct gate_session *s = calloc(1, sizeof(*s));
+	struct gate_session *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	s->gate = gate;
 	s->account = a;
 	if (gate->is_embedded)
@@ -76,8 +75,8 @@ gate_session_attach(struct gate_client *c, struct bk_bytes ticket,
 	s = find(a, ticket);
 	if (s == NULL && a->nsessions >= gate_client_limit(c, BK_MAX_SESSIONS))
 		return (BK_ETOOMANY);
-	if (s == NULL && (s = start(c->gate, a)) == NULL)
-		return (BK_ENOMEM);
+	if (s == NULL)
+		s = start(c->gate, a);
 	if (s->client != NULL)
 		gate_client_close(s->client);
 	s->client = c;
@@ -121,10 +120,8 @@ delete_nodes(struct gate_session *s)
 		forget(s);
 		return;
 	}
-	call = bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
-	    (struct bk_bytes){NULL, 0}, on_deleted, s);
-	if (call == NULL)
-		return;
+	call = xnonnull(bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
+	    (struct bk_bytes){NULL, 0}, on_deleted, s));
 	call->guest = s->id;
 	s->state = SESSION_DELETING;
 	bk_meta_queue_submit(s->link != NULL ? s->link : s->gate->store, call);
@@ -205,22 +202,19 @@ gate_sessions_check_host(struct gate *gate)
 	visit(gate, end_if_live);
 }
 
-int
+void
 gate_sessions_init(struct gate *gate)
 {
 	struct bk_meta_call *call;
 
 	if (!gate->is_embedded)
-		return (0);
-	call = bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
-	    (struct bk_bytes){NULL, 0}, bk_meta_ignore, NULL);
-	if (call == NULL)
-		return (-1);
+		return;
+	call = xnonnull(bk_meta_call_new(BK_META_CALL_END_GUEST, "/",
+	    (struct bk_bytes){NULL, 0}, bk_meta_ignore, NULL));
 	bk_meta_queue_submit(gate->store, call);
 	gate->host = bk_meta_session(gate->store);
 	/* After a restore, the gate's own session may have an earlier id again. */
 	gate->serial = randombytes_random();
-	return (0);
 }
 
 static void

@@ -2,6 +2,7 @@
 #include "bk-bookied/io/dirlock.h"
 
 #include "base/file/own_file.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "env/env.h"
@@ -68,20 +69,17 @@ lock_with_retry(int fd)
 	return (0);
 }
 
-static int
+static void
 remember(const char *dir, int fd)
 {
 	size_t size = strlen(dir) + 1;
-	struct dirlock *l = malloc(sizeof(*l) + size);
+	struct dirlock *l = xmalloc(sizeof(*l) + size);
 
-	if (l == NULL)
-		return (-1);
 	*l = (struct dirlock){.fd = fd};
 	memcpy(l->dir, dir, size);
 	(void)pthread_mutex_lock(&mutex);
 	LIST_INSERT_HEAD(&locks, l, next);
 	(void)pthread_mutex_unlock(&mutex);
-	return (0);
 }
 
 /* The kernel releases the lock when the file is closed, so a crash leaves no
@@ -97,7 +95,7 @@ dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 		describe_errno(dir, why, why_size);
 		return (BK_ESYS);
 	}
-	if (lock_with_retry(*fd) == -1 || remember(dir, *fd) == -1) {
+	if (lock_with_retry(*fd) == -1) {
 		if (errno == EAGAIN || errno == EACCES) {
 			describe_owner(*fd, dir, why, why_size);
 			return (BK_ECONFIG);
@@ -105,6 +103,7 @@ dirlock_take(const char *dir, int *fd, char *why, size_t why_size)
 		describe_errno(path, why, why_size);
 		return (BK_ESYS);
 	}
+	remember(dir, *fd);
 	n = snprintf(pid, sizeof(pid), "%ld\n", (long)getpid());
 	/* Ignore a failure to write the pid, because the lock works without
 	 * it. */

@@ -2,11 +2,12 @@
  * hash.h - configures uthash for the ledger storage.
  *
  * The hash function is keyed, because clients choose the table keys and could
- * otherwise force collisions. Running out of memory is not fatal: every element
- * must have a member "bool add_failed", which is set if it could not be added.
+ * otherwise force collisions.
  */
 #ifndef BOOKIE_HASH_H
 #define BOOKIE_HASH_H
+
+#include "base/xalloc.h"
 
 #include <stddef.h>
 
@@ -17,8 +18,6 @@ unsigned hash_bytes(const void *data, size_t len);
 	do { \
 		(hash) = hash_bytes((data), (len)); \
 	} while (0)
-#define HASH_NONFATAL_OOM 1
-#define uthash_nonfatal_oom(elt) ((elt)->add_failed = true)
 #include <uthash.h>
 
 #endif

@@ -8,6 +8,7 @@
 #include "bk-bookied/io/manifest.h"
 
 #include "base/buf.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/io/keyed_hash.h"
@@ -120,18 +121,15 @@ fail(int error)
 
 /* Extend the in-memory table by one disk block's worth of free slots, numbered
  * from `first`. */
-static int
+static void
 extend_table(struct manifest *m, uint32_t first)
 {
-	struct manifest_file *files =
-	    reallocarray(m->files, (size_t)first + BLOCK_SLOTS, sizeof(*files));
+	struct manifest_file *files = xreallocarray(m->files,
+	    (size_t)first + BLOCK_SLOTS, sizeof(*files));
 
-	if (files == NULL)
-		return (-1);
 	m->files = files;
 	for (uint32_t i = 0; i < BLOCK_SLOTS; i++)
 		files[first + i] = (struct manifest_file){.slot = first + i};
-	return (0);
 }
 
 static void
@@ -215,8 +213,7 @@ grow(struct manifest *m)
 	struct header h = m->header;
 	uint8_t block[DISK_BLOCK] = {0};
 
-	if (extend_table(m, h.nslots) == -1)
-		return (-1);
+	extend_table(m, h.nslots);
 	for (uint32_t i = 0; i < BLOCK_SLOTS; i++)
 		finalize(block + i * SLOT, h.nslots + i, 0);
 	if (disk_write(m->fd, block, sizeof(block), h.nslots * SLOT) == -1 ||
@@ -251,9 +248,9 @@ read_block(struct manifest *m, uint32_t first)
 	if (n != DISK_BLOCK)
 		return (n == -1 && errno != EIO ? -1 : fail(EBADMSG));
 	if ((first == 0 &&
-		decode_header(current_record(block, 0), &m->header) == -1) ||
-	    extend_table(m, first) == -1)
+		decode_header(current_record(block, 0), &m->header) == -1))
 		return (-1);
+	extend_table(m, first);
 	for (uint32_t i = first == 0 ? 1 : 0; i < BLOCK_SLOTS; i++) {
 		if (!decode(current_record(block, first + i), first + i, &f))
 			return (fail(EBADMSG));
@@ -265,10 +262,10 @@ read_block(struct manifest *m, uint32_t first)
 static struct manifest *
 open_file(const char *dir, const char *name, int flags)
 {
-	struct manifest *m = calloc(1, sizeof(*m));
+	struct manifest *m = xcalloc(1, sizeof(*m));
 	char path[PATH_MAX];
 
-	if (m == NULL || disk_path(path, dir, name) == -1 ||
+	if (disk_path(path, dir, name) == -1 ||
 	    (m->fd = disk_open(path, flags, 0600)) == -1) {
 		free(m);
 		return (NULL);
@@ -508,8 +505,7 @@ manifest_restore(struct manifest *m, const char *dir)
 
 	if (!lock(m))
 		return (0);
-	if ((table = calloc(m->header.nslots, SLOT)) == NULL)
-		return (unlock(m, -1));
+	table = xcalloc(m->header.nslots, SLOT);
 	for (uint32_t slot = 0; slot < m->header.nslots; slot++) {
 		uint32_t sequence = sequence_of(m, slot);
 		uint8_t *record = table + slot * SLOT + sequence % 2 * RECORD;

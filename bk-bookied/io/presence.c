@@ -2,6 +2,7 @@
 #include "bk-bookied/io/presence.h"
 
 #include "base/os/optional.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 
@@ -52,8 +53,8 @@ presence_is_lost(int fd, const char *dir, const char *name, uint64_t size)
 static int
 copy_contents(int from, int to, uint64_t size)
 {
-	uint8_t *buffer = malloc(COPY_STEP);
-	int r = buffer != NULL ? 0 : -1;
+	uint8_t *buffer = xmalloc(COPY_STEP);
+	int r = 0;
 
 	for (uint64_t at = 0; r == 0 && at < size; at += COPY_STEP) {
 		size_t len = (size_t)MIN(size - at, COPY_STEP);

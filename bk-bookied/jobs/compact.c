@@ -15,6 +15,7 @@
 #include "bk-bookied/jobs/compact.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/loaded.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"
@@ -101,7 +102,8 @@ skip_if_repaired(struct compact *c, struct source *s)
 	if (s->is_bad || index_entry_is_dense(r))
 		return (0);
 	errno = ENOMEM;
-	return (bk_runs_add(&c->result.unverified, r->ledger_id, r->ledger_id));
+	xcheck(bk_runs_add(&c->result.unverified, r->ledger_id, r->ledger_id));
+	return (0);
 }
 
 /* Log and record a damaged index page. Without that page, compaction cannot
@@ -265,7 +267,8 @@ on_written(void *arg, const struct index_entry *location)
 {
 	struct compact *c = arg;
 
-	return (index_entries_add(&c->written, location));
+	index_entries_add(&c->written, location);
+	return (0);
 }
 
 /* Write the entries of `x` that have no newer copy. */
@@ -331,9 +334,9 @@ static int
 check_known_damage(struct compact *c, struct source *s)
 {
 	struct index_entries known = {0};
-	int r = damage_list(logs_damage(c->config.logs), s->number, s->number,
-	    &known);
+	int r = 0;
 
+	damage_list(logs_damage(c->config.logs), s->number, s->number, &known);
 	for (size_t i = 0; r == 0 && !s->is_bad && i < known.n; i++) {
 		if (is_still_needed(c, &known.items[i])) {
 			s->offset = known.items[i].offset;
@@ -456,11 +459,9 @@ finish(struct compact *c)
 struct compact *
 compact_new(const struct compact_config *config)
 {
-	struct compact *c = calloc(1, sizeof(*c));
+	struct compact *c = xcalloc(1, sizeof(*c));
 
 	assert(config->nold <= COMPACT_LOGS);
-	if (c == NULL)
-		return (NULL);
 	c->config = *config;
 	c->log = entrylog_new(config->dir, config->number);
 	c->packer = (struct packer){.log = c->log,

@@ -129,8 +129,7 @@ write_states(struct flush *f)
 	size_t n;
 	int r = 0;
 
-	if (memtable_states(f->memtable, &items, &n) == -1)
-		return (-1);
+	memtable_states(f->memtable, &items, &n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		state = memtable_at(f->memtable, items[i].ref);
 		memcpy(copy, state.data, state.len);
@@ -174,8 +173,7 @@ flush_memtable(const struct memtable *m, const char *dir, uint64_t position,
 	int r = -1;
 	size_t n;
 
-	if (memtable_entries(m, &items, &n) == -1)
-		return (-1);
+	memtable_entries(m, &items, &n);
 	f.log = entrylog_new(dir, number);
 	f.packer = (struct packer){.log = f.log,
 	    .compresses = compresses,

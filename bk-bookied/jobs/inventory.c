@@ -8,8 +8,8 @@
  */
 #include "bk-bookied/jobs/inventory.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/files/walk.h"
@@ -86,7 +86,10 @@ read_cookie(const char *dir, struct bk_buf *out)
 		return (errno == ENOENT ? 0 : -1);
 	n = disk_read(fd, text, sizeof(text), 0);
 	disk_close(fd);
-	return (n > 0 ? bk_buf_put(out, text, (size_t)n) : (int)n);
+	if (n <= 0)
+		return ((int)n);
+	xbuf_put(out, text, (size_t)n);
+	return (0);
 }
 
 static void
@@ -181,11 +184,10 @@ rescue_log(struct inventory *v, const char *dir, const char *name)
 	return (is_whole);
 }
 
-static int
+static void
 note_loss(struct inventory *v, const char *path, int64_t intact)
 {
-	if (BK_ARRAY_RESERVE(v->losses, v->losses_cap, v->nlosses + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(v->losses, v->losses_cap, v->nlosses + 1);
 	v->losses[v->nlosses++] =
 	    (struct loss){(uint32_t)v->at.number, (uint32_t)intact};
 	damage_note_log(logs_damage(v->logs), (uint32_t)v->at.number);
@@ -193,7 +195,6 @@ note_loss(struct inventory *v, const char *path, int64_t intact)
 	    "%s: the entry log was deleted, replaced or truncated; unless its "
 	    "ledgers are already repaired, run 'bk-ledger replicate'",
 	    path);
-	return (0);
 }
 
 static int
@@ -211,14 +212,13 @@ take_stamp(const char *path, uint64_t log, struct stamp *stamp)
 	return (0);
 }
 
-/* Return the previous stamp of the log v->at, or NULL if memory runs out. */
+/* Return the previous stamp of the log v->at. */
 static struct stamp *
 previous_stamp(struct inventory *v)
 {
 	size_t slot = v->at.slot;
 
-	if (BK_ARRAY_RESERVE(v->stamps, v->stamps_cap, slot + 1) == -1)
-		return (NULL);
+	XARRAY_RESERVE(v->stamps, v->stamps_cap, slot + 1);
 	while (v->nstamps <= slot)
 		v->stamps[v->nstamps++] = (struct stamp){0};
 	return (&v->stamps[slot]);
@@ -235,16 +235,15 @@ check_log(struct inventory *v)
 	int64_t intact;
 
 	filename_log(name, number);
-	if (dir == NULL || previous == NULL ||
-	    disk_path(path, dir, name) == -1 ||
+	if (dir == NULL || disk_path(path, dir, name) == -1 ||
 	    take_stamp(path, number, &now) == -1 ||
 	    memcmp(&now, previous, sizeof(now)) == 0 ||
 	    (intact = intact_bytes_at(path, &v->at)) == -1)
 		return (false);
 	if (intact < v->at.size && rescue_log(v, dir, name))
 		return (true);
-	if (intact < v->at.size && note_loss(v, path, intact) == -1)
-		return (false);
+	if (intact < v->at.size)
+		note_loss(v, path, intact);
 	/* A descriptor may still refer to an earlier file of this name. */
 	if (intact < v->at.size ||
 	    (previous->log == number && previous->inode != now.inode))
@@ -304,13 +303,11 @@ is_lost(const struct inventory *v, const struct index_entry *x)
 	    !logs_is_replaced(v->logs, x->log));
 }
 
-static int
+static void
 add_ledger(struct inventory_ledgers *found, int64_t id)
 {
-	if (BK_ARRAY_RESERVE(found->ids, found->cap, found->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(found->ids, found->cap, found->n + 1);
 	found->ids[found->n++] = id;
-	return (0);
 }
 
 int
@@ -331,7 +328,7 @@ inventory_assess(struct inventory *v, const struct fileset *set,
 		    is_lost(v, &x) &&
 		    !tombstones_hide(tombstones, x.ledger_id, x.log) &&
 		    !lookup_is_repaired(set, v->logs, &x))
-			r = add_ledger(found, x.ledger_id);
+			add_ledger(found, x.ledger_id);
 	}
 	error = errno;
 	walk_free(w);
@@ -345,16 +342,14 @@ struct inventory *
 inventory_new(char *const *dirs, size_t ndirs, struct manifest *manifest,
     struct logs *logs)
 {
-	struct inventory *v = malloc(sizeof(*v));
+	struct inventory *v = xmalloc(sizeof(*v));
 	int r = 0;
 
-	if (v == NULL)
-		return (NULL);
 	*v = (struct inventory){.dirs = dirs,
 	    .ndirs = ndirs,
 	    .manifest = manifest,
 	    .logs = logs,
-	    .cookies = calloc(ndirs, sizeof(*v->cookies))};
+	    .cookies = xcalloc(ndirs, sizeof(*v->cookies))};
 	for (size_t i = 0; v->cookies != NULL && r == 0 && i < ndirs; i++)
 		r = read_cookie(dirs[i], &v->cookies[i]);
 	if (v->cookies != NULL && r == 0)

@@ -1,6 +1,8 @@
 /* packer.c - merges entries and small batches into compressed extents. */
 #include "bk-bookied/jobs/packer.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 
 /* An entry batch is written unchanged if it has at least LARGE_BYTES bytes
@@ -74,10 +76,10 @@ describe(const struct bk_batch_entry *e, struct bk_buf *out)
 {
 	size_t before = bk_buf_len(out);
 
-	if (bk_batch_entry_rebuild(e, out) == -1 ||
-	    bk_buf_put_u64(out, bk_buf_len(out) - before) == -1 ||
-	    bk_buf_put_u64(out, (uint64_t)e->time_ms) == -1)
+	if (bk_batch_entry_rebuild(e, out) == -1)
 		return (no_memory());
+	xbuf_put_u64(out, bk_buf_len(out) - before);
+	xbuf_put_u64(out, (uint64_t)e->time_ms);
 	return (0);
 }
 
@@ -106,7 +108,7 @@ check_batch(struct packer *p)
 }
 
 /* Encode the buffered entries as p->batch. */
-static int
+static void
 encode_batch(struct packer *p)
 {
 	/* Recompression always tries, because its input may have been compressed. */
@@ -116,14 +118,12 @@ encode_batch(struct packer *p)
 
 	p->batch.end = 0;
 	p->zstd.dense = p->recompresses;
-	if (bk_batch_finish(&p->builder, tries ? &p->zstd : NULL, &p->batch) ==
-	    -1)
-		return (no_memory());
+	xcheck(
+	    bk_batch_finish(&p->builder, tries ? &p->zstd : NULL, &p->batch));
 	if (is_random && !tries)
 		p->skips--;
 	else if (is_random && !p->builder.header.compressed)
 		p->skips = SKIPS;
-	return (0);
 }
 
 int
@@ -131,7 +131,8 @@ packer_finish(struct packer *p)
 {
 	if (p->builder.header.count == 0)
 		return (0);
-	if (encode_batch(p) == -1 || (p->recompresses && check_batch(p) == -1))
+	encode_batch(p);
+	if ((p->recompresses && check_batch(p) == -1))
 		return (-1);
 	p->encoded += bk_buf_len(&p->batch);
 	return (write_extent(p, bk_buf_content(&p->batch)));

@@ -6,6 +6,7 @@
 #include "bk-bookied/jobs/rebuild.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/entrylog.h"
 #include "bk-bookied/files/index.h"
 #include "bk-bookied/io/filenames.h"
@@ -35,7 +36,8 @@ on_extent(void *arg, const struct index_entry *location)
 {
 	struct rebuild *r = arg;
 
-	return (index_entries_add(&r->locations, location) == 0);
+	index_entries_add(&r->locations, location);
+	return (true);
 }
 
 static bool
@@ -45,8 +47,9 @@ on_state(void *arg, struct bk_bytes encoded)
 	struct state_ref ref = {(int64_t)bk_be64_get(encoded.data),
 	    bk_buf_len(&r->states), encoded.len};
 
-	return (bk_buf_put(&r->states, encoded.data, encoded.len) == 0 &&
-	    bk_buf_put(&r->refs, &ref, sizeof(ref)) == 0);
+	xbuf_put(&r->states, encoded.data, encoded.len);
+	xbuf_put(&r->refs, &ref, sizeof(ref));
+	return (true);
 }
 
 static bool
@@ -62,7 +65,7 @@ on_replaced(void *arg, uint32_t log)
 
 /* Put all ledgers in limbo (mark them as possibly incomplete), because the
  * unreadable part of the log may have held entries of any ledger. */
-static bool
+static void
 add_limbo_state(struct rebuild *r, uint32_t number)
 {
 	struct ledger_state all = {.ledger_id = STATE_ALL,
@@ -71,7 +74,7 @@ add_limbo_state(struct rebuild *r, uint32_t number)
 	uint8_t encoded[STATE_HEADER];
 
 	state_encode(&all, encoded);
-	return (on_state(r, (struct bk_bytes){encoded, sizeof(encoded)}));
+	on_state(r, (struct bk_bytes){encoded, sizeof(encoded)});
 }
 
 /* Order ledger states by unsigned ledger id, which is the order that an index
@@ -146,8 +149,9 @@ rebuild_index(const char *dir, uint32_t number, int (*damaged)(void *arg),
 		    "the file is kept, and all ledgers are in limbo "
 		    "until 'bk-ledger replicate' has repaired them",
 		    dir, number, what.offset);
-		if (damaged(arg) == -1 || !add_limbo_state(&r, number))
+		if (damaged(arg) == -1)
 			goto out;
+		add_limbo_state(&r, number);
 	}
 	ix = write_index(&r, dir, number, what.position);
 	if (ix != NULL)

@@ -6,6 +6,7 @@
  */
 #include "bk-bookied/jobs/usage.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/files/walk.h"
 
 #include <errno.h>
@@ -189,7 +190,7 @@ count_states(struct counting *c)
 /* Fill `u` with the entry logs whose live data will be counted. Omit the logs
  * that are newer than every index file in `set`. Also omit the damaged logs
  * that logs_preserve() protects from removal and compaction. */
-static int
+static void
 list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 {
 	uint32_t newest = set->n > 0 ? index_high(set->files[0]) : 0;
@@ -197,11 +198,9 @@ list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 	size_t n;
 
 	*u = (struct usage){0};
-	if (logs_list(logs, &list, &n) == -1)
-		return (-1);
-	u->logs = calloc(n + 1, sizeof(*u->logs));
-	for (size_t i = 0; u->logs != NULL && i < n && list[i].number <= newest;
-	     i++)
+	logs_list(logs, &list, &n);
+	u->logs = xcalloc(n + 1, sizeof(*u->logs));
+	for (size_t i = 0; i < n && list[i].number <= newest; i++)
 		if (!list[i].is_preserved)
 			u->logs[u->n++] = (struct log_usage){
 			    .number = list[i].number,
@@ -209,7 +208,6 @@ list_logs(struct usage *u, const struct fileset *set, struct logs *logs)
 			    .is_replaced = list[i].is_replaced,
 			};
 	free(list);
-	return (u->logs == NULL ? -1 : 0);
 }
 
 int
@@ -223,9 +221,8 @@ usage_count(struct usage *u, const struct fileset *set, struct logs *logs,
 	    .pause = pause};
 	int r;
 
-	r = list_logs(u, set, logs);
-	if (r == 0)
-		r = count_extents(&c);
+	list_logs(u, set, logs);
+	r = count_extents(&c);
 	if (r == 0)
 		r = count_states(&c);
 	if (r == -1)

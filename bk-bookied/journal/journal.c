@@ -8,6 +8,7 @@
  */
 #include "bk-bookied/journal/journal_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/journal/replay.h"
 
 #include <assert.h>
@@ -184,7 +185,7 @@ start(struct journal *j, struct bk_loop *loop,
 	if (j->wake == NULL)
 		return (-1);
 	j->spares = spares_new(&spares);
-	if (j->spares == NULL || spares_adopt(j->spares, &j->live) == -1)
+	if (spares_adopt(j->spares, &j->live) == -1)
 		return (-1);
 	release_unused(j);
 	if (spares_start(j->spares) == -1)
@@ -237,11 +238,11 @@ journal_open(struct bk_loop *loop, const struct journal_config *config,
     struct journal **journal, struct journal_replay_info *found,
     const char **why)
 {
-	struct journal *j = calloc(1, sizeof(*j));
+	struct journal *j = xcalloc(1, sizeof(*j));
 	enum bk_status status;
 
 	*why = why_text;
-	if (j == NULL || sodium_init() == -1) {
+	if (sodium_init() == -1) {
 		free(j);
 		return (startup_error(NULL));
 	}

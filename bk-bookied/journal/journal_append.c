@@ -106,10 +106,6 @@ begin_batch(struct journal *j, bool reserve)
 	    next_segment(j, reserve) == -1)
 		return (-1);
 	slot = syncer_slot(j->syncer);
-	if (slot == NULL) {
-		errno = ENOMEM;
-		return (-1);
-	}
 	slot->segment = j->current;
 	slot->offset = j->current->end;
 	slot->number = j->next++;

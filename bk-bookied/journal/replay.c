@@ -9,6 +9,8 @@
 #include "bk-bookied/journal/replay.h"
 #include "bk-bookied/io/disk.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -130,9 +132,9 @@ replay_part(struct replay *r, struct segment *s, uint64_t number,
 		r->found->last_skipped = number;
 		return (BK_OK);
 	}
-	if (bk_buf_len(&r->part) + payload.len > JOURNAL_RECORD_MAX ||
-	    bk_buf_put(&r->part, payload.data, payload.len) == -1)
+	if (bk_buf_len(&r->part) + payload.len > JOURNAL_RECORD_MAX)
 		return (no_memory(r));
+	xbuf_put(&r->part, payload.data, payload.len);
 	if (record->flags & BATCH_UNFINISHED)
 		return (BK_OK);
 	retain_segments(r->part_begins, s, number);
@@ -341,9 +343,7 @@ rewrite_tail(struct replay *r)
 	if (s == NULL)
 		return (BK_OK);
 	assert(r->tail_offset + len == s->end);
-	copy = calloc(1, len + BATCH_BLOCK);
-	if (copy == NULL)
-		return (no_memory(r));
+	copy = xcalloc(1, len + BATCH_BLOCK);
 	if (disk_read(s->fd, copy, len, r->tail_offset) != (ssize_t)len)
 		status = failed(r, s, "read");
 	if (s->size - r->tail_offset - len >= BATCH_BLOCK)

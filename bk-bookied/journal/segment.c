@@ -12,6 +12,7 @@
  */
 #include "bk-bookied/journal/segment.h"
 #include "base/file/dir.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
 #include "bk-bookied/io/keyed_hash.h"
@@ -86,10 +87,8 @@ unfinished_name(uint64_t epoch, char name[SEGMENT_NAME])
 static struct segment *
 segment_new(const char *dir, uint64_t epoch)
 {
-	struct segment *s = calloc(1, sizeof(*s));
+	struct segment *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	s->dir = dir;
 	s->epoch = epoch;
 	s->fd = -1;
@@ -174,8 +173,6 @@ segment_create(const char *dir, uint64_t size, uint64_t epoch, uint64_t base,
 	struct segment *s = segment_new(dir, epoch);
 	int error;
 
-	if (s == NULL)
-		return (NULL);
 	begin_epoch(s, epoch, base);
 	s->version = version;
 	s->size = size & ~(uint64_t)(BATCH_BLOCK - 1);
@@ -380,8 +377,6 @@ scan_one(const char *dir, const char *name, struct segment_list *list,
 			BK_OK :
 			describe_errno(why, dir, name));
 	s = segment_new(dir, epoch);
-	if (s == NULL)
-		return (describe_errno(why, dir, name));
 	status = open_segment(s, name, O_RDWR, why);
 	if (status == BK_OK)
 		status = insert(list, s, why);
@@ -399,8 +394,6 @@ segment_open(const char *dir, uint64_t epoch, struct segment **found,
 	enum bk_status status;
 
 	segment_name(epoch, name);
-	if (s == NULL)
-		return (describe_errno(why, dir, name));
 	status = open_segment(s, name, O_RDONLY, why);
 	if (status == BK_OK)
 		*found = s;

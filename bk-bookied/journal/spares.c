@@ -13,6 +13,7 @@
 #include "bk-bookied/journal/spares.h"
 #include "base/log/log.h"
 #include "base/os/thread.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "loop/core/loop.h"
 
@@ -72,10 +73,8 @@ struct spares {
 struct spares *
 spares_new(const struct spares_config *config)
 {
-	struct spares *p = calloc(1, sizeof(*p));
+	struct spares *p = xcalloc(1, sizeof(*p));
 
-	if (p == NULL)
-		return (NULL);
 	p->config = *config;
 	p->size = p->taken_size = config->size;
 	p->number = config->number;

@@ -11,6 +11,7 @@
 #include "bk-bookied/journal/syncer.h"
 #include "base/os/thread.h"
 #include "base/recent_times.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/journal/segment.h"
 #include "loop/core/loop.h"
@@ -80,15 +81,10 @@ slot_free(struct slot *slot)
 static struct slot *
 slot_new(void)
 {
-	struct slot *slot = calloc(1, sizeof(*slot));
+	struct slot *slot = xcalloc(1, sizeof(*slot));
 
-	if (slot == NULL)
-		return (NULL);
-	slot->bytes = aligned_alloc(BATCH_BLOCK, BATCH_MAX);
-	if (slot->bytes != NULL)
-		return (slot);
-	free(slot);
-	return (NULL);
+	slot->bytes = xnonnull(aligned_alloc(BATCH_BLOCK, BATCH_MAX));
+	return (slot);
 }
 
 struct slot *
@@ -106,14 +102,8 @@ syncer_slot(struct syncer *y)
 	(void)pthread_mutex_unlock(&y->lock);
 	if (slot == NULL)
 		slot = slot_new();
-	if (slot != NULL) {
-		batch_init(&slot->batch, slot->bytes);
-		return (slot);
-	}
-	(void)pthread_mutex_lock(&y->lock);
-	y->nused--;
-	(void)pthread_mutex_unlock(&y->lock);
-	return (NULL);
+	batch_init(&slot->batch, slot->bytes);
+	return (slot);
 }
 
 /* Release a batch buffer that is no longer in use. The caller holds the
@@ -477,11 +467,9 @@ struct syncer *
 syncer_new(struct manifest *manifest, int64_t gap, uint64_t synced,
     void (*done)(void *arg), void *arg)
 {
-	struct syncer *y = calloc(1, sizeof(*y));
+	struct syncer *y = xcalloc(1, sizeof(*y));
 	int error;
 
-	if (y == NULL)
-		return (NULL);
 	y->gap = gap;
 	y->manifest = manifest;
 	atomic_init(&y->synced, synced);

@@ -43,8 +43,7 @@ struct syncer *syncer_new(struct manifest *manifest, int64_t gap,
 void syncer_stop(struct syncer *y);
 void syncer_free(struct syncer *y);
 
-/* Return an empty batch buffer, or NULL if memory runs out. The syncer frees
- * the buffer after writing the batch. */
+/* Return an empty batch buffer. The syncer frees the buffer after writing the batch. */
 struct slot *syncer_slot(struct syncer *y);
 /* Free the batch buffers that are not in use. */
 void syncer_trim(struct syncer *y);

@@ -9,6 +9,7 @@
 
 #include "base/file/path.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/identity/cookie_paths.h"
 #include "bk-bookied/cluster/identity/cookiefile.h"
 #include "bk-bookied/cluster/identity/layout.h"
@@ -37,10 +38,10 @@ append_dir(const char *list, const char *dir)
 	const char *rest = strchr(list, '\t');
 	char *text;
 
-	if (rest == NULL ||
-	    asprintf(&text, "%ld\t%s\t%s", strtol(list, NULL, 10) + 1, rest + 1,
-		dir) == -1)
+	if (rest == NULL)
 		return (NULL);
+	xasprintf(&text, "%ld\t%s\t%s", strtol(list, NULL, 10) + 1, rest + 1,
+	    dir);
 	return (text);
 }
 
@@ -191,8 +192,7 @@ write_all(const struct adding *a, struct offline_meta *m)
 	int status;
 
 	bk_buf_init(&b);
-	if (bk_cookie_encode(&a->new, &b) == -1)
-		return (refuse("cookie", "out of memory", EX_OSERR));
+	xcheck(bk_cookie_encode(&a->new, &b));
 	text = (struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)};
 	/* Update the metadata store first and the data directories last. If the
 	 * command is interrupted, a data directory then still has the old

@@ -5,9 +5,9 @@
  */
 #include "bk-bookied/offline/offline.h"
 
-#include "base/array.h"
 #include "base/file/dir.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/identity/cookiefile.h"
 #include "bk-bookied/cluster/identity/layout.h"
 #include "bk-bookied/files/entrylog.h"
@@ -73,10 +73,8 @@ error_text(int error)
 static void
 add_bad_log(struct check *c, struct bad_log log)
 {
-	if (BK_ARRAY_GROW(c->bad_logs, c->nbad_logs) == -1)
-		c->status = EX_OSERR;
-	else
-		c->bad_logs[c->nbad_logs++] = log;
+	XARRAY_GROW(c->bad_logs, c->nbad_logs);
+	c->bad_logs[c->nbad_logs++] = log;
 }
 
 /* The scan of an entry log stopped at a damaged extent. Continue it, skipping
@@ -199,13 +197,9 @@ check_index(struct check *c, const char *dir, const char *name, uint32_t low,
 	}
 	replaced = index_replaced(ix, &n);
 	for (size_t i = 0; i < n; i++)
-		if (logs_mark_replaced(c->logs, replaced[i]) == -1)
-			c->status = EX_OSERR;
-	if (BK_ARRAY_GROW(c->files, c->nfiles) == -1) {
-		index_unref(ix);
-		c->status = EX_OSERR;
-	} else
-		c->files[c->nfiles++] = ix;
+		logs_mark_replaced(c->logs, replaced[i]);
+	XARRAY_GROW(c->files, c->nfiles);
+	c->files[c->nfiles++] = ix;
 }
 
 static void
@@ -255,11 +249,8 @@ read_tombstones(struct check *c)
 	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
 		tombstone = (struct tombstone){.ledger_id = state.ledger_id,
 		    .min_log = state.min_log};
-		if (state.min_log > 0 &&
-		    tombstones_add(&c->tombstones, &tombstone) == -1) {
-			r = -1;
-			break;
-		}
+		if (state.min_log > 0)
+			tombstones_add(&c->tombstones, &tombstone);
 	}
 	walk_free(w);
 	tombstones_sort(&c->tombstones);
@@ -281,8 +272,7 @@ check_extent(struct check *c, const struct fileset *set,
 		return;
 	}
 	if (lookup_is_repaired(set, c->logs, r)) {
-		if (index_entries_add(&c->repaired, r) == -1)
-			c->status = EX_OSERR;
+		index_entries_add(&c->repaired, r);
 		return;
 	}
 	if (errno == ENOENT)

@@ -5,6 +5,7 @@
 #include "bk-bookied/offline/inspect.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/journal/batch.h"
 #include "bk-bookied/journal/journal.h"
 #include "bk-bookied/journal/replay.h"
@@ -74,9 +75,9 @@ put_entries(struct row *row, struct bk_bytes batch)
 	(void)bk_batch_open(&reader, &zstd, batch);
 	while ((e = bk_batch_next(&reader)) != NULL) {
 		entry.end = 0;
-		if (bk_batch_entry_rebuild(e, &entry) == -1 ||
-		    bk_buf_put_u64(&entry, (uint64_t)e->time_ms) == -1)
+		if (bk_batch_entry_rebuild(e, &entry) == -1)
 			break;
+		xbuf_put_u64(&entry, (uint64_t)e->time_ms);
 		put_record(row,
 		    &(struct batch_record){.kind = JOURNAL_TIMED_ENTRY,
 			.payload = bk_buf_content(&entry)});

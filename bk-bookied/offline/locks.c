@@ -5,6 +5,7 @@
 #include "bk-bookied/offline/locks.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/dirlock.h"
 
 #include <stdlib.h>
@@ -34,9 +35,7 @@ offline_lock(const struct paths *p, struct offline_locks *locks)
 	const char *dir;
 
 	locks->n = 0;
-	locks->fds = calloc(p->ndata + p->njournal + 1, sizeof(int));
-	if (locks->fds == NULL)
-		return (EX_OSERR);
+	locks->fds = xcalloc(p->ndata + p->njournal + 1, sizeof(int));
 	for (size_t i = 0; i < p->ndata + p->njournal; i++) {
 		dir = paths_current(p, i);
 		if (access(dir, F_OK) == -1 || is_seen(p, i, dir))

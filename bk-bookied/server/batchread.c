@@ -9,6 +9,8 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* The response header counts as this many bytes toward the size limit of a
@@ -80,12 +82,9 @@ batchread_append(struct batchread *b, struct store_entry *entry)
 	    entry->status == BK_OK && (is_first || b->size + more <= b->limit);
 	if (is_first)
 		b->status = entry->status;
-	if (is_taken &&
-	    (bk_buf_put_u32(&b->body, (uint32_t)entry->bytes.len) == -1 ||
-		bk_buf_put(&b->body, entry->bytes.data, entry->bytes.len) ==
-		    -1)) {
-		client_break(b->client, "out of memory");
-		is_taken = false;
+	if (is_taken) {
+		xbuf_put_u32(&b->body, (uint32_t)entry->bytes.len);
+		xbuf_put(&b->body, entry->bytes.data, entry->bytes.len);
 	}
 	if (is_taken) {
 		b->counted += more;
@@ -161,10 +160,7 @@ batch_read(struct client *c, const struct bk_request *req)
 		respond_status(c, req, status, position);
 		return (SERVED);
 	}
-	if ((b = malloc(sizeof(*b))) == NULL) {
-		client_break(c, "out of memory");
-		return (SERVED);
-	}
+	b = xmalloc(sizeof(*b));
 	*b = (struct batchread){
 	    .client = c,
 	    .req = *req,

@@ -10,6 +10,8 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* The limit on disk reads in progress per connection. */
@@ -141,10 +143,7 @@ defer_request(struct client *c, const uint8_t *payload, size_t len,
     struct client_list *list)
 {
 	bk_buf_init(&c->deferred);
-	if (bk_buf_put(&c->deferred, payload, len) == -1) {
-		client_break(c, "out of memory");
-		return;
-	}
+	xbuf_put(&c->deferred, payload, len);
 	c->since = c->server->latency.arrival;
 	enqueue_deferred(c, list);
 	bk_server_conn_pause(&c->peer, PAUSED_DEFERRED, true);
@@ -287,10 +286,9 @@ int
 client_serve(void *arg, int fd)
 {
 	struct server *s = arg;
-	struct client *c = calloc(1, sizeof(*c));
+	struct client *c = xcalloc(1, sizeof(*c));
 
-	if (c == NULL ||
-	    bk_server_conn_init(&c->peer, &s->connections, fd, c) == -1) {
+	if (bk_server_conn_init(&c->peer, &s->connections, fd, c) == -1) {
 		free(c);
 		return (-1);
 	}

@@ -10,6 +10,7 @@
 #include "bk-bookied/server/ledger_name.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-bookied/store/store.h"
 #include "client/core/credentials.h"
 #include "client/ledger/ledger_times.h"
@@ -49,10 +50,8 @@ struct ledger_names *
 ledger_names_new(const struct bk_tree *tree, const char *bookie_id,
     void (*known)(void *arg), void *arg)
 {
-	struct ledger_names *n = calloc(1, sizeof(*n));
+	struct ledger_names *n = xcalloc(1, sizeof(*n));
 
-	if (n == NULL)
-		return (NULL);
 	n->tree = tree;
 	n->bookie_id = bookie_id;
 	n->known = known;

@@ -17,9 +17,8 @@ struct ledger_owner {
 	bool is_hub;
 };
 
-/* Create the cache that maps ledgers to named logs. known(arg) is called from
- * the event loop whenever a lookup completes. Return NULL if memory runs
- * out. */
+/* Create the cache that maps ledgers to named logs. known(arg) is called from the
+ * event loop whenever a lookup completes. */
 struct ledger_names *ledger_names_new(const struct bk_tree *tree,
     const char *bookie_id, void (*known)(void *arg), void *arg);
 /* Free `n`, which may be NULL. Close the metadata store first. */

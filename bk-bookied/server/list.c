@@ -5,6 +5,8 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 struct list {
@@ -12,17 +14,14 @@ struct list {
 	struct bk_request req;
 };
 
-static int
+static void
 encode(struct bk_availability *a, const struct bk_run *runs, size_t n)
 {
 	size_t i;
 
-	if (bk_availability_init(a) == -1)
-		return (-1);
+	xcheck(bk_availability_init(a));
 	for (i = 0; i < n; i++)
-		if (bk_availability_add(a, runs[i].first, runs[i].last) == -1)
-			return (-1);
-	return (0);
+		xcheck(bk_availability_add(a, runs[i].first, runs[i].last));
 }
 
 /* The list of a ledger in limbo is sent with an error status, so that no client
@@ -35,8 +34,8 @@ respond_list(struct client *c, const struct bk_request *req,
 	struct bk_response resp;
 
 	bk_response_to(req, status == BK_OK ? BK_OK : BK_EIO, &resp);
-	if (encode(&entries, runs, n) == 0)
-		resp.body = bk_availability_finish(&entries);
+	encode(&entries, runs, n);
+	resp.body = bk_availability_finish(&entries);
 	if (resp.body.data != NULL) {
 		resp.present |= BK_RESP_BODY;
 		respond(c, &resp, response_position(c, req));
@@ -87,10 +86,7 @@ list_entries(struct client *c, const struct bk_request *req)
 		respond_usage(c, req);
 		return (SERVED);
 	}
-	if ((l = malloc(sizeof(*l))) == NULL) {
-		client_break(c, "out of memory");
-		return (SERVED);
-	}
+	l = xmalloc(sizeof(*l));
 	*l = (struct list){.client = c, .req = *req};
 	c->server->counts.reads++;
 	client_read_started(c);

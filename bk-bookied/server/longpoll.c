@@ -11,10 +11,10 @@
 #include "bk-bookied/server/request.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 
-#define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
 /* The upper limit on the timeout that a request may ask for. */
@@ -52,10 +52,8 @@ struct longpolls {
 struct longpolls *
 longpolls_new(struct bk_loop *loop)
 {
-	struct longpolls *l = calloc(1, sizeof(*l));
+	struct longpolls *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL)
-		return (NULL);
 	l->loop = loop;
 	TAILQ_INIT(&l->changed);
 	TAILQ_INIT(&l->due);
@@ -90,15 +88,10 @@ find_or_add_ledger(struct longpolls *l, int64_t id)
 
 	if (ledger != NULL)
 		return (ledger);
-	if ((ledger = calloc(1, sizeof(*ledger))) == NULL)
-		return (NULL);
+	ledger = xcalloc(1, sizeof(*ledger));
 	ledger->id = id;
 	TAILQ_INIT(&ledger->polls);
 	HASH_ADD(hh, l->ledgers, id, sizeof(ledger->id), ledger);
-	if (ledger->hh.tbl == NULL) {
-		free(ledger);
-		return (NULL);
-	}
 	return (ledger);
 }
 
@@ -326,35 +319,28 @@ longpolls_ledger_changed(struct longpolls *l, int64_t ledger_id, bool fenced,
 		TAILQ_INSERT_TAIL(&l->changed, ledger, changed);
 	}
 	/* If scheduling fails, the polls still end at their timeouts. */
-	if (!l->is_scheduled && bk_loop_later(l->loop, wake_changed, l) == 0)
+	if (!l->is_scheduled) {
+		xcheck(bk_loop_later(l->loop, wake_changed, l));
 		l->is_scheduled = true;
+	}
 }
 
-/* Make a long poll wait for its ledger to change. Return -1 if memory runs
- * out. */
-static int
+/* Make a long poll wait for its ledger to change. */
+static void
 poll_wait(struct longpolls *l, struct client *c, const struct bk_request *req)
 {
-	struct longpoll *p = calloc(1, sizeof(*p));
+	struct longpoll *p = xcalloc(1, sizeof(*p));
 	int64_t ms =
 	    req->timeout_ms < WAIT_MAX_MS ? req->timeout_ms : WAIT_MAX_MS;
 
-	if (p == NULL)
-		return (-1);
 	p->client = c;
 	p->req = *req;
-	p->timer = bk_timer_new(l->loop, poll_timed_out, p);
-	if (p->timer == NULL ||
-	    (p->ledger = find_or_add_ledger(l, req->ledger_id)) == NULL) {
-		bk_timer_free(p->timer);
-		free(p);
-		return (-1);
-	}
+	p->timer = xnonnull(bk_timer_new(l->loop, poll_timed_out, p));
+	p->ledger = find_or_add_ledger(l, req->ledger_id);
 	bk_timer_set(p->timer, ms * BK_MS);
 	TAILQ_INSERT_TAIL(&p->ledger->polls, p, of_ledger);
 	TAILQ_INSERT_TAIL(&c->polls, p, of_client);
 	l->count++;
-	return (0);
 }
 
 void
@@ -373,6 +359,6 @@ longpoll_read(struct client *c, const struct bk_request *req)
 		respond_poll(c, req, 0);
 	else if (l->count >= LONGPOLL_MAX)
 		respond_status(c, req, BK_ETOOMANY, 0);
-	else if (poll_wait(l, c, req) == -1)
-		client_break(c, "out of memory");
+	else
+		poll_wait(l, c, req);
 }

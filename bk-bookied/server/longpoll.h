@@ -28,7 +28,7 @@ TAILQ_HEAD(poll_list, longpoll);
  * exceeds the request's previous_lac. */
 void longpoll_read(struct client *c, const struct bk_request *req);
 
-/* Create an empty set of waiting long polls. Return NULL if memory runs out. */
+/* Create an empty set of waiting long polls. */
 struct longpolls *longpolls_new(struct bk_loop *loop);
 /* Free the set of long polls. Call longpolls_drop() for every client first. */
 void longpolls_free(struct longpolls *l);

@@ -9,6 +9,8 @@
 #include "bk-bookied/server/client.h"
 #include "bk-bookied/server/request.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* The most bytes of entry batches in one response, even if the client asks for
@@ -69,13 +71,9 @@ void
 fetch(const struct fetch *what)
 {
 	struct client *c = what->client;
-	struct fetch *f = malloc(sizeof(*f));
+	struct fetch *f = xmalloc(sizeof(*f));
 	struct store_entry entry;
 
-	if (f == NULL) {
-		client_break(c, "out of memory");
-		return;
-	}
 	*f = *what;
 	if (start_fetch(f, &entry)) {
 		deliver(f, &entry);

@@ -9,6 +9,8 @@
 #include "bk-bookied/server/client.h"
 #include "wire/bookie/batch.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -89,14 +91,8 @@ send_durable(struct client *c, int64_t now)
 	if (nready == 0)
 		return;
 	if (client_can_respond(c)) {
-		if (bk_buf_put(bk_conn_out(c->peer.conn),
-			bk_buf_head(&h->bytes), nready) == -1) {
-			/* Return early, because client_break() frees the
-			 * pending responses. */
-			client_break(c, "out of memory");
-			client_account(c);
-			return;
-		}
+		xbuf_put(bk_conn_out(c->peer.conn), bk_buf_head(&h->bytes),
+		    nready);
 		/* Write the responses to the socket now instead of scheduling
 		 * the write. If the event loop thread did the journal sync
 		 * itself, this code runs at the end of an iteration, and a
@@ -241,10 +237,11 @@ put_with_body(struct client *c, const struct bk_response *resp,
 	if (bk_read_response_head(resp, out) == -1)
 		return (-1);
 	if (out == &c->pending.bytes || resp->body.len < LEND_MIN ||
-	    release == NULL)
-		return (bk_buf_put(out, resp->body.data, resp->body.len));
-	if (bk_conn_out_ref(c->peer.conn, resp->body, release, arg) == -1)
-		return (-1);
+	    release == NULL) {
+		xbuf_put(out, resp->body.data, resp->body.len);
+		return (0);
+	}
+	xcheck(bk_conn_out_ref(c->peer.conn, resp->body, release, arg));
 	*lent = true;
 	return (0);
 }
@@ -308,8 +305,8 @@ respond_entry(struct client *c, const struct bk_request *req,
 		c->server->counts.reads += count_entries(req, entry->bytes) - 1;
 	}
 	resp->body = entry->bytes;
-	if (entry->bytes.len >= LEND_MIN &&
-	    (lent = malloc(sizeof(*lent))) != NULL) {
+	if (entry->bytes.len >= LEND_MIN) {
+		lent = xmalloc(sizeof(*lent));
 		*lent = *entry;
 		respond_body(c, resp, position, release_entry, lent);
 		return;

@@ -5,6 +5,8 @@
 #include "bk-bookied/server/serve.h"
 #include "bk-bookied/server/client.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 /* A lookup of the named log to which a ledger belongs has completed. Retry
@@ -26,10 +28,8 @@ struct server *
 server_new(struct bk_loop *loop, struct store *store,
     const struct server_config *config)
 {
-	struct server *s = calloc(1, sizeof(*s));
+	struct server *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	s->store = store;
 	s->describe = config->describe;
 	s->describe_arg = config->arg;
@@ -57,16 +57,12 @@ server_new(struct bk_loop *loop, struct store *store,
 	TAILQ_INIT(&s->waiting);
 	TAILQ_INIT(&s->awaiting_name);
 	TAILQ_INIT(&s->closed);
-	s->sweep = bk_timer_new(loop, overload_sweep, s);
-	s->resume = bk_timer_new(loop, client_resume_readers, s);
+	s->sweep = xnonnull(bk_timer_new(loop, overload_sweep, s));
+	s->resume = xnonnull(bk_timer_new(loop, client_resume_readers, s));
 	s->polls = longpolls_new(loop);
 	s->names =
 	    ledger_names_new(config->tree, config->bookie_id, name_known, s);
-	if (bk_conn_set_init(&s->connections) == -1 || s->polls == NULL ||
-	    s->names == NULL || s->sweep == NULL || s->resume == NULL) {
-		server_free(s);
-		return (NULL);
-	}
+	xcheck(bk_conn_set_init(&s->connections));
 	return (s);
 }
 
@@ -116,9 +112,10 @@ server_schedule_free(struct client *c)
 	c->is_closed = true;
 	TAILQ_REMOVE(&s->all, c, all);
 	TAILQ_INSERT_TAIL(&s->closed, c, all);
-	if (!s->free_scheduled &&
-	    bk_loop_later(s->connections.loop, free_closed, s) == 0)
+	if (!s->free_scheduled) {
+		xcheck(bk_loop_later(s->connections.loop, free_closed, s));
 		s->free_scheduled = true;
+	}
 	bk_conn_set_remove(&s->connections);
 }
 

@@ -43,7 +43,7 @@ struct server_counts {
 	uint64_t responses_ok, responses_failed;
 };
 
-/* Create the protocol server. Return NULL if memory runs out. */
+/* Create the protocol server. */
 struct server *server_new(struct bk_loop *loop, struct store *store,
     const struct server_config *config);
 /* Close all connections immediately and free s, which may be NULL. */

@@ -11,6 +11,7 @@
 #include "bk-bookied/store/space.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/dirlock.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/filenames.h"
@@ -329,26 +330,20 @@ space_open(struct bk_loop *loop, const struct space_config *c,
     void (*checked)(void *arg), void *arg, struct space **space, char *why,
     size_t why_size)
 {
-	struct space *sp = calloc(1, sizeof(*sp));
-	enum bk_status status = BK_ENOMEM;
+	struct space *sp = xcalloc(1, sizeof(*sp));
+	enum bk_status status;
 
-	(void)snprintf(why, why_size, "out of memory");
-	if (sp == NULL)
-		return (BK_ENOMEM);
 	sp->ndata = c->nledger_dirs;
 	sp->ndirs = c->nledger_dirs + c->njournal_dirs;
-	sp->dirs = calloc(sp->ndirs, sizeof(*sp->dirs));
-	sp->timer = bk_timer_new(loop, check_usage, sp);
+	sp->dirs = xcalloc(sp->ndirs, sizeof(*sp->dirs));
+	sp->timer = xnonnull(bk_timer_new(loop, check_usage, sp));
 	sp->ballast_bytes = c->ballast_bytes;
 	sp->flush_bytes = c->flush_bytes;
 	sp->high_mark = c->high_mark;
 	sp->low_mark = c->low_mark;
 	sp->checked = checked;
 	sp->arg = arg;
-	if (sp->dirs != NULL && sp->timer != NULL)
-		status = open_dirs(sp, c, why, why_size);
-	else
-		sp->ndirs = 0;
+	status = open_dirs(sp, c, why, why_size);
 	if (status != BK_OK) {
 		space_close(sp);
 		return (status);

@@ -5,6 +5,7 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/dirlock.h"
 #include "bk-bookied/io/disk.h"
 
@@ -91,7 +92,7 @@ no_memory(void)
 	return (BK_ENOMEM);
 }
 
-static int
+static void
 copy_dirs(struct store *s, const struct store_config *c)
 {
 	const char *dir;
@@ -99,9 +100,7 @@ copy_dirs(struct store *s, const struct store_config *c)
 	(void)snprintf(s->journal_full, sizeof(s->journal_full),
 	    "no room for the journal in %s", c->journal_dirs[0]);
 	s->ndirs = c->nledger_dirs + c->njournal_dirs;
-	s->dirs = calloc(s->ndirs, sizeof(char *));
-	if (s->dirs == NULL)
-		return (-1);
+	s->dirs = xcalloc(s->ndirs, sizeof(char *));
 	s->verify = (struct verify){.data = s->dirs,
 	    .ndata = c->nledger_dirs,
 	    .journal = s->dirs + c->nledger_dirs,
@@ -110,11 +109,8 @@ copy_dirs(struct store *s, const struct store_config *c)
 		dir = i < c->nledger_dirs ?
 		    c->ledger_dirs[i] :
 		    c->journal_dirs[i - c->nledger_dirs];
-		s->dirs[i] = strdup(dir);
-		if (s->dirs[i] == NULL)
-			return (-1);
+		s->dirs[i] = xstrdup(dir);
 	}
-	return (0);
 }
 
 /* Return `bytes`, reduced to at most 1/FLUSH_SHARE of the smallest data disk,
@@ -174,12 +170,9 @@ create_components(struct store *s, size_t open_logs)
 	s->flush = store_flush_new(s);
 	s->tasks = store_tasks_new(s);
 	s->scrub = store_scrub_new(s);
-	return (s->ledgers != NULL && s->pool != NULL && s->logs != NULL &&
-		    s->writer != NULL && s->reader != NULL &&
-		    s->cache != NULL && s->flush != NULL && s->tasks != NULL &&
-		    s->scrub != NULL ?
-		0 :
-		-1);
+	if (s->writer != NULL && s->reader != NULL && s->cache != NULL)
+		return (0);
+	return (-1);
 }
 
 /* Return how many bytes the journal may write before it needs a memtable flush.
@@ -293,8 +286,6 @@ open_all(struct store *s, const struct store_config *c,
 	if (status != BK_OK)
 		return (status);
 	s->active = memtable_new(s->pool, s->next_log++, memtable_base_first());
-	if (s->active == NULL)
-		return (no_memory());
 	pool_set_bulk(s->pool, true);
 	status = open_journal(s, c, &found);
 	pool_set_bulk(s->pool, false);
@@ -309,8 +300,6 @@ open_all(struct store *s, const struct store_config *c,
 	if (s->has_loss && (status = commit_loss(s)) != BK_OK)
 		return (status);
 	s->reads = store_reads_new();
-	if (s->reads == NULL)
-		return (no_memory());
 	summarize_replay(s, &found, replay);
 	store_compact_rate(s, c->compact_rate);
 	store_scrub_every(s, c->scrub_every);
@@ -361,12 +350,10 @@ store_open(struct bk_loop *loop, const struct store_config *config,
     const struct store_events *events, void *arg, struct store **store,
     struct store_replay *replay, const char **why)
 {
-	struct store *s = calloc(1, sizeof(*s));
+	struct store *s = xcalloc(1, sizeof(*s));
 	enum bk_status status;
 
 	*why = why_text;
-	if (s == NULL)
-		return (no_memory());
 	s->loop = loop;
 	s->events = *events;
 	s->arg = arg;
@@ -375,8 +362,8 @@ store_open(struct bk_loop *loop, const struct store_config *config,
 	s->memtable_bytes =
 	    (size_t)clamp(config->memtable_bytes, MEMTABLE_MIN, MEMTABLE_MAX);
 	s->flush_bytes = fit_data_disks(config, s->memtable_bytes);
-	status = copy_dirs(s, config) == -1 ? no_memory() :
-					      open_all(s, config, replay);
+	copy_dirs(s, config);
+	status = open_all(s, config, replay);
 	if (status == BK_OK) {
 		*store = s;
 		return (BK_OK);
@@ -488,31 +475,28 @@ by_id(const void *a, const void *b)
 	return (*x < *y ? -1 : *x > *y);
 }
 
-static int
+static void
 list_ids(struct store *s, bool with_tombstones, int64_t **ids, size_t *n)
 {
 	struct collect c = {.with_tombstones = with_tombstones};
 
-	c.ids = malloc((ledgers_count(s->ledgers) + 1) * sizeof(*c.ids));
-	if (c.ids == NULL)
-		return (-1);
+	c.ids = xmalloc((ledgers_count(s->ledgers) + 1) * sizeof(*c.ids));
 	ledgers_each(s->ledgers, collect_id, &c);
 	qsort(c.ids, c.n, sizeof(*c.ids), by_id);
 	*ids = c.ids;
 	*n = c.n;
-	return (0);
 }
 
-int
+void
 store_ledgers(struct store *s, int64_t **ids, size_t *n)
 {
-	return (list_ids(s, false, ids, n));
+	list_ids(s, false, ids, n);
 }
 
-int
+void
 store_used_ids(struct store *s, int64_t **ids, size_t *n)
 {
-	return (list_ids(s, true, ids, n));
+	list_ids(s, true, ids, n);
 }
 
 int

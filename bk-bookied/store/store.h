@@ -261,12 +261,11 @@ typedef void store_list_cb(void *arg, enum bk_status status,
 void store_list(struct store *s, int64_t ledger_id, store_list_cb *cb,
     void *arg);
 
-/* List the ids of all stored ledgers in ascending order. The caller frees *ids.
- * Return -1 if memory runs out. */
-int store_ledgers(struct store *s, int64_t **ids, size_t *n);
+/* List the ids of all stored ledgers in ascending order. The caller frees *ids. */
+void store_ledgers(struct store *s, int64_t **ids, size_t *n);
 /* Like store_ledgers(), but also list the deleted ledgers of which the bookie
  * still keeps a record (a tombstone). */
-int store_used_ids(struct store *s, int64_t **ids, size_t *n);
+void store_used_ids(struct store *s, int64_t **ids, size_t *n);
 /* Return the bytes that a ledger's entries occupy. This may block on the disk. */
 uint64_t store_ledger_bytes(struct store *s, int64_t ledger_id);
 /* Remove a ledger whose metadata was deleted. A fenced ledger stays fenced for
@@ -284,10 +283,10 @@ enum bk_status store_discard_foreign(struct store *s, int64_t ledger_id);
 /* Return a monotonic time at or after the ledger's last recovery add, or 0. */
 int64_t store_recovery_time(const struct store *s, int64_t ledger_id);
 
-/* List the ledgers in limbo, which are those that may have lost entries. Set
- * *all if every ledger is in limbo, even those that this bookie has no record
- * of. The caller frees *ids. Return -1 if memory runs out. */
-int store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
+/* List the ledgers in limbo, which are those that may have lost entries. Set *all if
+ * every ledger is in limbo, even those that this bookie has no record of. The caller
+ * frees *ids. */
+void store_limbo_list(const struct store *s, int64_t **ids, size_t *n,
     bool *all);
 /* End the state in which every ledger of the cluster is in limbo (may have lost
  * entries). Only the ledgers stored on this bookie and the ledgers in `ids`
@@ -314,8 +313,9 @@ struct store_damaged {
 	uint32_t log, offset;
 };
 struct bk_runs;
-/* List the damaged extents. The caller frees *list. Return -1 if memory runs out. */
-int store_list_damaged(struct store *s, struct store_damaged **list, size_t *n);
+/* List the damaged extents. The caller frees *list. */
+void store_list_damaged(struct store *s, struct store_damaged **list,
+    size_t *n);
 /* Record which entries of the extent are still needed, and leave `needed` empty. */
 void store_set_needed(struct store *s, const struct store_damaged *x,
     struct bk_runs *needed);
@@ -325,7 +325,8 @@ void store_retry_damaged(struct store *s);
 uint64_t store_damage_retries(const struct store *s);
 /* A damaged log is preserved if its index is incomplete. Return whether any log is. */
 bool store_has_preserved(struct store *s);
-/* Let compaction replace those logs. Call this once no ledger in limbo needs this bookie. */
+/* Let compaction replace those logs. Call this once no ledger in limbo needs this
+ * bookie. */
 void store_release_preserved(struct store *s);
 
 /* Turn the operator's read-only setting on or off. */

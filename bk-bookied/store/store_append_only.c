@@ -16,7 +16,8 @@
 /* Readers ignore a last entry or a LAC with a higher id, and thus the ledger's end. */
 #define ENTRY_ID_LIMIT (INT64_C(1) << 62)
 
-/* Return the time of the ledger's last entry, or BK_TIME_UNKNOWN. This may read the disk. */
+/* Return the time of the ledger's last entry, or BK_TIME_UNKNOWN. This may read the
+ * disk. */
 static int64_t
 last_time(struct store *s, const struct ledger *l)
 {
@@ -184,8 +185,6 @@ store_add_in_order(struct store *s, const struct store_add *add,
 	struct order o = {&rules, l->last_entry, {0}, 0, INT64_MAX};
 	enum bk_status status;
 
-	if (extra == NULL)
-		return (store_no_memory(s));
 	rules.gets_every_entry &= !store_in_limbo(s, l->id, l);
 	o.seen = extra->order;
 	if (o.seen.max_ms == 0)
@@ -193,9 +192,10 @@ store_add_in_order(struct store *s, const struct store_add *add,
 	if ((status = report(check_entries(s, add, &o), l->id, "entry")) ==
 		BK_OK &&
 	    (status = preserve_lac(s, add, l, extra, o.lac)) == BK_OK &&
-	    (status = write(s, add, l)) == BK_OK &&
-	    (extra = ledgers_extra_create(s->ledgers, l)) != NULL)
+	    (status = write(s, add, l)) == BK_OK) {
+		extra = ledgers_extra_create(s->ledgers, l);
 		extra->order = o.seen;
+	}
 	return (status);
 }
 

@@ -264,7 +264,7 @@ store_write_lac(struct store *s, struct bk_bytes master_key,
 	if (status != BK_OK)
 		return (status);
 	extra = ledgers_extra_create(s->ledgers, l);
-	if (extra == NULL || store_prepare_state(s) == -1)
+	if (store_prepare_state(s) == -1)
 		return (store_no_memory(s));
 	*position = store_append_pieces(s, JOURNAL_LAC, &packet, 1, false);
 	if (*position == 0)
@@ -287,8 +287,7 @@ store_note_lac(struct store *s, struct bk_bytes master_key,
 		return (BK_ENOLEDGER);
 	if (!keys_match(ledgers_keys(s->ledgers), l->key, master_key))
 		return (BK_EUA);
-	if ((extra = ledgers_extra_create(s->ledgers, l)) == NULL)
-		return (BK_EIO);
+	extra = ledgers_extra_create(s->ledgers, l);
 	memcpy(extra->packet, packet.data, packet.len);
 	extra->packet_len = (uint8_t)packet.len;
 	store_raise_lac(s, l, (int64_t)bk_be64_get(packet.data + 8));
@@ -313,7 +312,7 @@ remove_ledger(struct store *s, struct ledger *l, bool stays_fenced)
 	struct bk_bytes rest = {&flag, 1};
 	uint64_t position;
 
-	if (extra == NULL || store_prepare_state(s) == -1)
+	if (store_prepare_state(s) == -1)
 		return (store_no_memory(s));
 	/* A removal frees disk space, so it may use the journal segments that
 	 * are reserved for a full disk. */

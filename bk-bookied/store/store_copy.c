@@ -11,6 +11,8 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/xalloc.h"
+
 void
 store_cache_extent(struct store *s, struct loaded_extent *x)
 {
@@ -70,8 +72,7 @@ open_copy(struct store *s, struct copy *copy)
 	}
 	copy->extent = loaded_extent_copy(&location,
 	    memtable_at(copy->memtable, copy->ref));
-	if (copy->extent == NULL ||
-	    loaded_extent_open(copy->extent, &s->zstd) == -1) {
+	if (loaded_extent_open(copy->extent, &s->zstd) == -1) {
 		copy_release(copy);
 		return (-1);
 	}
@@ -146,7 +147,8 @@ copy_rebuild(struct store *s, struct copy *copy, struct bk_buf *out,
 	if (is_single(copy)) {
 		entry = memtable_at(copy->memtable, copy->ref);
 		*time_ms = memtable_time(copy->memtable, copy->ref);
-		return (bk_buf_put(out, entry.data, entry.len));
+		xbuf_put(out, entry.data, entry.len);
+		return (0);
 	}
 	if (copy_decode(s, copy, &e) == -1)
 		return (-1);

@@ -34,8 +34,7 @@ store_flush_install(struct store *s, uint32_t number, const char *dir,
 	struct fileset *set = fileset_with(s->set, flushed->index);
 
 	index_unref(flushed->index);
-	if (set == NULL ||
-	    logs_add(s->logs, dir, number, flushed->log_bytes) == -1) {
+	if (logs_add(s->logs, dir, number, flushed->log_bytes) == -1) {
 		fileset_unref(set);
 		return (-1);
 	}

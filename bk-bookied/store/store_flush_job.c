@@ -10,6 +10,7 @@
 #include "bk-bookied/store/store_flush.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 
 #include <errno.h>
@@ -99,17 +100,11 @@ flush_done(struct bk_thread_job *job)
 struct store_flush *
 store_flush_new(struct store *s)
 {
-	struct store_flush *f = calloc(1, sizeof(*f));
+	struct store_flush *f = xcalloc(1, sizeof(*f));
 
-	if (f == NULL)
-		return (NULL);
 	f->s = s;
 	f->job = (struct bk_thread_job){.run = flush_run, .done = flush_done};
-	f->retry = bk_timer_new(s->loop, store_flush_submit, f);
-	if (f->retry == NULL) {
-		free(f);
-		return (NULL);
-	}
+	f->retry = xnonnull(bk_timer_new(s->loop, store_flush_submit, f));
 	return (f);
 }
 

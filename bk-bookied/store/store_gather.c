@@ -6,6 +6,8 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/xalloc.h"
+
 /* The most entry ids that one response may span. */
 #define RANGE_MAX (1 << 18)
 /* A response ends after this many consecutive entry ids that the bookie does
@@ -77,12 +79,12 @@ has_space(const struct gather *g, size_t more)
 		g->max_size);
 }
 
-static int
+static void
 finish_batch(struct gather *g)
 {
 	if (g->builder.header.count == 0)
-		return (0);
-	return (bk_batch_finish(&g->builder, NULL, g->out));
+		return;
+	xcheck(bk_batch_finish(&g->builder, NULL, g->out));
 }
 
 /* Return whether `copy` refers to an entry in a memtable's batch, and that
@@ -116,11 +118,9 @@ add_copy(struct gather *g, struct copy *copy)
 	if (is_whole_batch(g, copy, &h)) {
 		if (!has_space(g, h.size))
 			return (0);
-		if (finish_batch(g) == -1 ||
-		    bk_buf_put(g->out,
-			memtable_at(copy->memtable, copy->ref).data,
-			h.size) == -1)
-			return (-1);
+		finish_batch(g);
+		xbuf_put(g->out, memtable_at(copy->memtable, copy->ref).data,
+		    h.size);
 		g->last = h.last;
 		return (1);
 	}
@@ -128,8 +128,9 @@ add_copy(struct gather *g, struct copy *copy)
 		return (-1);
 	if (!has_space(g, e.payload.len) || g->npacked++ == PACKED_MAX)
 		return (0);
-	if ((!bk_batch_fits(&g->builder, &e) && finish_batch(g) == -1) ||
-	    bk_batch_add(&g->builder, &e) == -1)
+	if (!bk_batch_fits(&g->builder, &e))
+		finish_batch(g);
+	if (bk_batch_add(&g->builder, &e) == -1)
 		return (-1);
 	g->last = e.header.entry_id;
 	return (1);
@@ -173,8 +174,10 @@ store_gather(struct store *s, const struct ledger *l, struct copy *first,
 		copy_release(&copy);
 		gap = 0;
 	}
-	if (r != -1)
-		r = finish_batch(&g);
+	if (r != -1) {
+		finish_batch(&g);
+		r = 0;
+	}
 	bk_batch_builder_fini(&g.builder);
 	return (r);
 }

@@ -337,7 +337,7 @@ void store_reclaim(struct store *s);
 
 /* Functions in store_flush_job.c. */
 
-/* Create the state for memtable flushes. Return NULL if memory runs out. */
+/* Create the state for memtable flushes. */
 struct store_flush *store_flush_new(struct store *s);
 void store_flush_free(struct store_flush *f);
 /* Call this when disk or journal space may have changed. It starts a flush if

@@ -8,6 +8,7 @@
  */
 #include "bk-bookied/store/maintenance/store_tasks.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/jobs/inventory.h"
 
 #include <errno.h>
@@ -191,11 +192,11 @@ store_list_checked(struct store *s, int64_t ledger_id, store_list_cb *cb,
 	struct waiter *w;
 
 	if (c == NULL || (c->is_running && c->is_overdue) ||
-	    bk_clock_now() < c->fresh_until ||
-	    (w = malloc(sizeof(*w))) == NULL) {
+	    bk_clock_now() < c->fresh_until) {
 		store_list(s, ledger_id, cb, arg);
 		return;
 	}
+	w = xmalloc(sizeof(*w));
 	*w = (struct waiter){.ledger_id = ledger_id, .cb = cb, .arg = arg};
 	STAILQ_INSERT_TAIL(&c->waiters, w, link);
 	begin_pass(c);
@@ -214,18 +215,15 @@ store_file_faults(const struct store *s, size_t *unrestored,
 int
 store_watch_files(struct store *s)
 {
-	struct store_inventory *c = calloc(1, sizeof(*c));
+	struct store_inventory *c = xcalloc(1, sizeof(*c));
 
-	if (c == NULL)
-		return (-1);
 	s->inventory = c;
 	c->task.s = s;
 	STAILQ_INIT(&c->waiters);
-	c->next_pass = bk_timer_new(s->loop, begin_pass, c);
-	c->wait_limit = bk_timer_new(s->loop, stop_waiting, c);
+	c->next_pass = xnonnull(bk_timer_new(s->loop, begin_pass, c));
+	c->wait_limit = xnonnull(bk_timer_new(s->loop, stop_waiting, c));
 	c->inventory = inventory_new(s->dirs, s->ndirs, s->manifest, s->logs);
-	if (c->next_pass == NULL || c->wait_limit == NULL ||
-	    c->inventory == NULL)
+	if (c->inventory == NULL)
 		return (-1);
 	bk_timer_set(c->next_pass, PERIOD);
 	return (0);

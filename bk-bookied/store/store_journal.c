@@ -4,6 +4,8 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <errno.h>
 
@@ -46,10 +48,8 @@ schedule_sync(struct store *s)
 	 * while our caller is still changing it. If the call cannot be
 	 * deferred, submit the records with journal_push(), which runs no
 	 * callbacks. */
-	if (bk_loop_later(s->loop, end_iteration, s) == 0)
-		s->sync_scheduled = true;
-	else
-		journal_push(s->journal);
+	xcheck(bk_loop_later(s->loop, end_iteration, s));
+	s->sync_scheduled = true;
 }
 
 void

@@ -9,6 +9,7 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -197,19 +198,16 @@ collect_limbo(void *arg, struct ledger *l)
 		c->ids[c->n++] = l->id;
 }
 
-int
+void
 store_limbo_list(const struct store *s, int64_t **ids, size_t *n, bool *all)
 {
 	struct collect c = {.all = s->limbo_all};
 
-	c.ids = malloc((ledgers_count(s->ledgers) + 1) * sizeof(*c.ids));
-	if (c.ids == NULL)
-		return (-1);
+	c.ids = xmalloc((ledgers_count(s->ledgers) + 1) * sizeof(*c.ids));
 	ledgers_each(s->ledgers, collect_limbo, &c);
 	*ids = c.ids;
 	*n = c.n;
 	*all = c.all;
-	return (0);
 }
 
 int
@@ -220,8 +218,7 @@ store_limbo_narrow(struct store *s, const int64_t *ids, size_t n)
 	bool all;
 	int r = 0;
 
-	if (store_limbo_list(s, &known, &nknown, &all) == -1)
-		return (-1);
+	store_limbo_list(s, &known, &nknown, &all);
 	for (i = 0; r == 0 && i < nknown; i++)
 		r = store_set_limbo(s, known[i], true);
 	for (i = 0; r == 0 && i < n; i++)

@@ -9,7 +9,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/lookup.h"
 
 #include <errno.h>
@@ -49,23 +49,21 @@ struct list_job {
 	void *arg;
 };
 
-static int
+static void
 runs_add(struct runs *r, int64_t first, int64_t last)
 {
 	/* Extend the last range if the new ids adjoin it. That is the usual
 	 * case, because ids mostly arrive in ascending or descending order. */
 	if (r->n > 0 && r->items[r->n - 1].last + 1 == first) {
 		r->items[r->n - 1].last = last;
-		return (0);
+		return;
 	}
 	if (r->n > 0 && r->items[r->n - 1].first - 1 == last) {
 		r->items[r->n - 1].first = first;
-		return (0);
+		return;
 	}
-	if (BK_ARRAY_RESERVE(r->items, r->cap, r->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(r->items, r->cap, r->n + 1);
 	r->items[r->n++] = (struct bk_run){first, last};
-	return (0);
 }
 
 static int
@@ -97,7 +95,7 @@ runs_normalize(struct runs *r)
 /* Add to the listing the entry ids of the entry or batch at `ref` in memtable
  * `m`. If a batch has gaps in its ids, copy it to c->sparse for the reader
  * thread to decode. */
-static int
+static void
 add_item(struct list_job *c, const struct memtable *m, uint32_t ref)
 {
 	struct bk_bytes bytes = memtable_at(m, ref);
@@ -105,38 +103,37 @@ add_item(struct list_job *c, const struct memtable *m, uint32_t ref)
 	int64_t id;
 
 	if (bytes.data == NULL)
-		return (0);
+		return;
 	id = (int64_t)bk_be64_get(bytes.data + 8);
-	if (!memtable_is_batch(m, ref) || !bk_batch_peek(bytes, &h))
-		return (runs_add(&c->runs, id, id));
-	if (h.last - h.first == h.count - 1)
-		return (runs_add(&c->runs, h.first, h.last));
-	return (bk_buf_put(&c->sparse, bytes.data, bytes.len));
+	if (!memtable_is_batch(m, ref) || !bk_batch_peek(bytes, &h)) {
+		runs_add(&c->runs, id, id);
+		return;
+	}
+	if (h.last - h.first == h.count - 1) {
+		runs_add(&c->runs, h.first, h.last);
+		return;
+	}
+	xbuf_put(&c->sparse, bytes.data, bytes.len);
 }
 
 /* Add the ids of a ledger's entries in memtable `m`. The entries form a linked
  * list from newest to oldest, which starts at *ref. On return, *ref is the first
  * link that points outside `m`. */
-static int
+static void
 add_memtable(struct list_job *c, const struct memtable *m, uint32_t *ref)
 {
 	for (; memtable_holds(m, *ref); *ref = memtable_previous(m, *ref))
-		if (add_item(c, m, *ref) == -1)
-			return (-1);
-	return (0);
+		add_item(c, m, *ref);
 }
 
 /* Add the id ranges in `ids` to the listing, and free `ids`. */
-static int
+static void
 take_ids(struct list_job *c, struct bk_runs *ids)
 {
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < ids->set.n; i++)
-		r = runs_add(&c->runs, bk_runs_at(ids, i).first,
+	for (size_t i = 0; i < ids->set.n; i++)
+		runs_add(&c->runs, bk_runs_at(ids, i).first,
 		    bk_runs_at(ids, i).last);
 	bk_runs_fini(ids);
-	return (r);
 }
 
 static int
@@ -149,7 +146,8 @@ add_sparse(struct list_job *c)
 		int r = loaded_batch_ids(bk_buf_content(&c->sparse), &c->zstd,
 		    &ids);
 
-		if (take_ids(c, &ids) == -1 || r == -1)
+		take_ids(c, &ids);
+		if (r == -1)
 			return (-1);
 		bk_buf_consume(&c->sparse, h.size);
 	}
@@ -178,10 +176,15 @@ add_extent(struct list_job *c, const struct index_entry *location)
 
 	if (c->in_limbo && is_lost(c, location))
 		return (0);
-	if (index_entry_is_dense(location))
-		return (runs_add(&c->runs, location->first, location->last));
-	if (loaded_extent_ids(c->s->logs, location, true, &c->zstd, &ids) == 0)
-		return (take_ids(c, &ids));
+	if (index_entry_is_dense(location)) {
+		runs_add(&c->runs, location->first, location->last);
+		return (0);
+	}
+	if (loaded_extent_ids(c->s->logs, location, true, &c->zstd, &ids) ==
+	    0) {
+		take_ids(c, &ids);
+		return (0);
+	}
 	error = errno;
 	bk_runs_fini(&ids);
 	errno = error;
@@ -289,11 +292,9 @@ begin(struct list_job *c)
 		return (c->in_limbo ? BK_EUNKNOWNSTATE : BK_ENOLEDGER);
 	c->min_log = store_min_log(s, l);
 	ref = l->newest;
-	if (add_memtable(c, s->active, &ref) == -1)
-		return (BK_ENOMEM);
-	if (store_frozen_for(s, l) != NULL &&
-	    add_memtable(c, s->frozen, &ref) == -1)
-		return (BK_ENOMEM);
+	add_memtable(c, s->active, &ref);
+	if (store_frozen_for(s, l) != NULL)
+		add_memtable(c, s->frozen, &ref);
 	c->set = fileset_ref(s->set);
 	return (bk_worker_thread_submit(s->reader, &c->job, false) == -1 ?
 		BK_EIO :
@@ -303,12 +304,8 @@ begin(struct list_job *c)
 void
 store_list(struct store *s, int64_t ledger_id, store_list_cb *cb, void *arg)
 {
-	struct list_job *c = calloc(1, sizeof(*c));
+	struct list_job *c = xcalloc(1, sizeof(*c));
 
-	if (c == NULL) {
-		cb(arg, BK_ENOMEM, NULL, 0);
-		return;
-	}
 	c->job =
 	    (struct bk_thread_job){.run = list_job_run, .done = list_job_done};
 	c->s = s;
@@ -316,7 +313,6 @@ store_list(struct store *s, int64_t ledger_id, store_list_cb *cb, void *arg)
 	c->cb = cb;
 	c->arg = arg;
 	c->status = begin(c);
-	if (c->status != BK_OK &&
-	    bk_loop_later(s->loop, list_job_complete, c) == -1)
-		list_job_complete(c);
+	if (c->status != BK_OK)
+		xcheck(bk_loop_later(s->loop, list_job_complete, c));
 }

@@ -15,8 +15,8 @@
 #include "bk-bookied/store/store_impl.h"
 
 #include "base/recent_times.h"
+#include "base/xalloc.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -57,7 +57,6 @@ struct read_job {
 	int64_t last;
 	size_t max_size;
 	struct bk_buf batches;
-	bool add_failed; /* Set by uthash if memory ran out. */
 };
 
 struct store_reads {
@@ -70,7 +69,7 @@ struct store_reads {
 struct store_reads *
 store_reads_new(void)
 {
-	return (calloc(1, sizeof(struct store_reads)));
+	return (xcalloc(1, sizeof(struct store_reads)));
 }
 
 void
@@ -315,10 +314,9 @@ read_job_run(struct bk_thread_job *job)
 
 	g->result = lookup_entry(&g->lookup, &g->found);
 	if (g->result == LOOKUP_FOUND && g->lookup.is_raw &&
-	    g->found->superseded.set.n == 0 &&
-	    lookup_batches(&g->lookup, g->found, g->last, g->max_size,
-		&g->batches) == -1)
-		bk_buf_fini(&g->batches);
+	    g->found->superseded.set.n == 0)
+		lookup_batches(&g->lookup, g->found, g->last, g->max_size,
+		    &g->batches);
 	g->duration = bk_clock_now() - began;
 }
 
@@ -456,10 +454,8 @@ read_job_key(int64_t ledger_id, bool is_urgent)
 static struct read_job *
 read_job_new(struct store *s, int64_t ledger_id, bool is_urgent)
 {
-	struct read_job *g = calloc(1, sizeof(*g));
+	struct read_job *g = xcalloc(1, sizeof(*g));
 
-	if (g == NULL)
-		return (NULL);
 	g->job =
 	    (struct bk_thread_job){.run = read_job_run, .done = read_job_done};
 	g->s = s;
@@ -467,10 +463,6 @@ read_job_new(struct store *s, int64_t ledger_id, bool is_urgent)
 	g->key = read_job_key(ledger_id, is_urgent);
 	STAILQ_INIT(&g->waiters);
 	HASH_ADD(hh, s->reads->table, key, sizeof(g->key), g);
-	if (g->add_failed) {
-		free(g);
-		return (NULL);
-	}
 	return (g);
 }
 
@@ -479,12 +471,10 @@ static enum bk_status
 queue_read(struct store *s, int64_t ledger_id, const struct waiter *what)
 {
 	uint64_t key = read_job_key(ledger_id, what->is_urgent);
-	struct waiter *w = malloc(sizeof(*w));
+	struct waiter *w = xmalloc(sizeof(*w));
 	struct read_job *g;
 	bool is_new;
 
-	if (w == NULL)
-		return (BK_EIO);
 	*w = *what;
 	HASH_FIND(hh, s->reads->table, &key, sizeof(key), g);
 	is_new = g == NULL;

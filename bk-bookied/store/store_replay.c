@@ -153,8 +153,6 @@ replay_lac(struct store *s, struct bk_bytes packet)
 	if (l == NULL)
 		return (false);
 	extra = ledgers_extra_create(s->ledgers, l);
-	if (extra == NULL)
-		return (false);
 	store_save_packet(s, l, extra, packet);
 	(void)ledgers_raise_lac(s->ledgers, l,
 	    (int64_t)bk_be64_get(packet.data + 8));
@@ -170,8 +168,6 @@ replay_remove(struct store *s, int64_t ledger_id, bool remember)
 	if (l == NULL)
 		return (false);
 	extra = ledgers_extra_create(s->ledgers, l);
-	if (extra == NULL)
-		return (false);
 	store_make_tombstone(s, l, extra,
 	    remember ? store_wall_clock() + STORE_FENCE_RETENTION : 0);
 	return (true);

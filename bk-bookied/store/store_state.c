@@ -6,7 +6,7 @@
  */
 #include "bk-bookied/store/store_flush.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <string.h>
 #include <time.h>
@@ -122,8 +122,6 @@ store_load_state(struct store *s, const struct ledger_state *state)
 	    state->fenced_until == 0)
 		return (0);
 	extra = ledgers_extra_create(s->ledgers, l);
-	if (extra == NULL)
-		return (-1);
 	extra->min_log = state->min_log;
 	extra->fenced_until = state->fenced_until;
 	extra->packet_len = (uint8_t)state->packet.len;
@@ -157,10 +155,7 @@ exclude_from_flush(struct store *s, uint32_t ref)
 {
 	struct store_flush *f = s->flush;
 
-	/* If memory runs out, the deleted ledger's entries are flushed anyway.
-	 * That is harmless, because reads ignore them. */
-	if (BK_ARRAY_RESERVE(f->removed, f->cap, f->nremoved + 1) == -1)
-		return;
+	XARRAY_RESERVE(f->removed, f->cap, f->nremoved + 1);
 	f->removed[f->nremoved++] = ref;
 	f->removed_position = s->last_position;
 }

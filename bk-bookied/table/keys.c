@@ -1,7 +1,7 @@
 /* keys.c - master keys, indexed by a hash table and by number. */
 #include "bk-bookied/table/keys.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/hash.h"
 
 #include <sodium.h>
@@ -12,7 +12,6 @@ struct key {
 	UT_hash_handle hh;
 	uint32_t number;
 	uint32_t uses;
-	bool add_failed; /* Set by uthash if memory ran out. */
 	size_t len;
 	uint8_t bytes[];
 };
@@ -30,10 +29,8 @@ struct keys {
 struct keys *
 keys_new(void)
 {
-	struct keys *k = calloc(1, sizeof(*k));
+	struct keys *k = xcalloc(1, sizeof(*k));
 
-	if (k == NULL)
-		return (NULL);
 	k->n = 1;
 	return (k);
 }
@@ -57,10 +54,11 @@ grow(struct keys *k)
 {
 	if (k->nunused > 0)
 		return (0);
-	if (k->n > KEYS_MAX ||
-	    BK_ARRAY_RESERVE(k->by_number, k->cap, k->n + 1) == -1)
+	if (k->n > KEYS_MAX)
 		return (-1);
-	return (BK_ARRAY_RESERVE(k->unused, k->unused_cap, k->n + 1));
+	XARRAY_RESERVE(k->by_number, k->cap, k->n + 1);
+	XARRAY_RESERVE(k->unused, k->unused_cap, k->n + 1);
+	return (0);
 }
 
 static struct key *
@@ -70,17 +68,11 @@ add(struct keys *k, struct bk_bytes bytes)
 
 	if (grow(k) == -1)
 		return (NULL);
-	key = calloc(1, sizeof(*key) + bytes.len);
-	if (key == NULL)
-		return (NULL);
+	key = xcalloc(1, sizeof(*key) + bytes.len);
 	key->len = bytes.len;
 	if (bytes.len > 0)
 		memcpy(key->bytes, bytes.data, bytes.len);
 	HASH_ADD_KEYPTR(hh, k->table, key->bytes, key->len, key);
-	if (key->add_failed) {
-		free(key);
-		return (NULL);
-	}
 	key->number = k->nunused > 0 ? k->unused[--k->nunused] : k->n++;
 	k->by_number[key->number] = key;
 	return (key);

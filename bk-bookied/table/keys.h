@@ -16,7 +16,7 @@
 
 struct keys;
 
-/* Create an empty set of master keys. Return NULL if memory runs out. */
+/* Create an empty set of master keys. */
 struct keys *keys_new(void);
 void keys_free(struct keys *k);
 

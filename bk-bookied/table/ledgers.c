@@ -9,6 +9,7 @@
  */
 #include "bk-bookied/table/ledgers.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/io/keyed_hash.h"
 
 #include <errno.h>
@@ -54,9 +55,7 @@ segment_new(unsigned depth)
 {
 	struct segment *s;
 
-	s = aligned_alloc(CACHE_LINE, sizeof(*s));
-	if (s == NULL)
-		return (NULL);
+	s = xnonnull(aligned_alloc(CACHE_LINE, sizeof(*s)));
 	memset(s, 0, sizeof(*s));
 	s->depth = depth;
 	for (unsigned i = 0; i < SEGMENT_SLOTS; i++)
@@ -67,21 +66,12 @@ segment_new(unsigned depth)
 struct ledgers *
 ledgers_new(void)
 {
-	struct ledgers *t = calloc(1, sizeof(*t));
+	struct ledgers *t = xcalloc(1, sizeof(*t));
 
-	if (t == NULL)
-		return (NULL);
 	randombytes_buf(&t->hash_key, sizeof(t->hash_key));
 	t->keys = keys_new();
-	t->directory = calloc(1, sizeof(struct segment *));
-	if (t->directory != NULL)
-		t->directory[0] = segment_new(0);
-	if (t->keys == NULL || t->directory == NULL ||
-	    t->directory[0] == NULL) {
-		ledgers_free(t);
-		errno = ENOMEM;
-		return (NULL);
-	}
+	t->directory = xcalloc(1, sizeof(struct segment *));
+	t->directory[0] = segment_new(0);
 	return (t);
 }
 
@@ -153,26 +143,23 @@ segment_add(struct segment *s, uint64_t hash)
 	return (&s->slots[i]);
 }
 
-static int
+static void
 directory_double(struct ledgers *t)
 {
 	size_t n = (size_t)1 << t->depth;
 	struct segment **directory;
 
-	directory = malloc(2 * n * sizeof(struct segment *));
-	if (directory == NULL)
-		return (-1);
+	directory = xmalloc(2 * n * sizeof(struct segment *));
 	for (size_t i = 0; i < n; i++)
 		directory[2 * i] = directory[2 * i + 1] = t->directory[i];
 	free(t->directory);
 	t->directory = directory;
 	t->depth++;
-	return (0);
 }
 
 /* Split the hash table segment t->directory[index] in two, and distribute its
  * ledgers by the next bit of their hashes. */
-static int
+static void
 split(struct ledgers *t, size_t index)
 {
 	struct segment *s = t->directory[index];
@@ -182,11 +169,6 @@ split(struct ledgers *t, size_t index)
 
 	low = segment_new(s->depth + 1);
 	high = segment_new(s->depth + 1);
-	if (low == NULL || high == NULL) {
-		free(low);
-		free(high);
-		return (-1);
-	}
 	for (unsigned i = 0; i < SEGMENT_SLOTS; i++) {
 		if (s->slots[i].id == -1)
 			continue;
@@ -199,7 +181,6 @@ split(struct ledgers *t, size_t index)
 	for (size_t i = 0; i < span; i++)
 		t->directory[first + i] = i < span / 2 ? low : high;
 	free(s);
-	return (0);
 }
 
 struct ledger *
@@ -211,12 +192,14 @@ ledgers_add(struct ledgers *t, int64_t id)
 
 	while (
 	    (s = t->directory[directory_index(t, hash)])->n >= SEGMENT_FULL) {
-		if ((s->depth == t->depth &&
-			(t->depth == DEPTH_MAX || directory_double(t) == -1)) ||
-		    split(t, directory_index(t, hash)) == -1) {
-			errno = ENOMEM;
-			return (NULL);
+		if (s->depth == t->depth) {
+			if (t->depth == DEPTH_MAX) {
+				errno = ENOMEM;
+				return (NULL);
+			}
+			directory_double(t);
 		}
+		split(t, directory_index(t, hash));
 	}
 	l = segment_add(s, hash);
 	*l = (struct ledger){.id = id,
@@ -334,17 +317,10 @@ ledgers_extra_create(struct ledgers *t, struct ledger *l)
 
 	if (extra != NULL)
 		return (extra);
-	extra = calloc(1, sizeof(*extra));
-	if (extra == NULL)
-		return (NULL);
+	extra = xcalloc(1, sizeof(*extra));
 	extra->id = l->id;
 	extra->lac = -1;
 	HASH_ADD(hh, t->extra, id, sizeof(extra->id), extra);
-	if (extra->add_failed) {
-		free(extra);
-		errno = ENOMEM;
-		return (NULL);
-	}
 	l->extra = 1;
 	return (extra);
 }
@@ -388,8 +364,7 @@ put_lac(struct ledgers *t, struct ledger *l, int64_t lac)
 	 * safe, because clients treat a bookie's LAC only as a lower bound. */
 	l->lac_gap = LAC_IN_EXTRA;
 	extra = ledgers_extra_create(t, l);
-	if (extra != NULL)
-		extra->lac = lac;
+	extra->lac = lac;
 }
 
 bool

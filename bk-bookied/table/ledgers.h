@@ -66,12 +66,11 @@ struct ledger_extra {
 	 * it, or 0 if there is none. */
 	uint8_t packet_len;
 	uint8_t packet[BK_LAC_PACKET_MAX];
-	bool add_failed; /* Set by uthash if memory ran out. */
 };
 
 struct ledgers;
 
-/* Create an empty ledger table. Return NULL if memory runs out. */
+/* Create an empty ledger table. */
 struct ledgers *ledgers_new(void);
 void ledgers_free(struct ledgers *t);
 

@@ -8,13 +8,12 @@
  */
 #include "bk-bookied/table/memtable.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/heap.h"
 #include "bk-bookied/table/memtable_sort.h"
 #include "bk-bookied/table/spans.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -107,21 +106,14 @@ struct memtable {
 struct memtable *
 memtable_new(struct memtable_pool *pool, uint32_t number, uint32_t base)
 {
-	struct memtable *m = calloc(1, sizeof(*m));
+	struct memtable *m = xcalloc(1, sizeof(*m));
 
-	if (m == NULL)
-		return (NULL);
 	m->pool = pool;
 	m->number = number;
 	m->base = base;
 	m->filling = NO_CHUNK;
 	m->nslots = pool->slots > SLOTS_MIN ? pool->slots : SLOTS_MIN;
-	m->slots = calloc(m->nslots, sizeof(*m->slots));
-	if (m->slots == NULL) {
-		free(m);
-		errno = ENOMEM;
-		return (NULL);
-	}
+	m->slots = xcalloc(m->nslots, sizeof(*m->slots));
 	m->bytes = m->nslots * sizeof(*m->slots);
 	return (m);
 }
@@ -207,20 +199,15 @@ cell_size(uint32_t len)
 	    (sizeof(struct cell) + (len & CELL_LEN) + UNIT - 1) / UNIT * UNIT);
 }
 
-static int
+static void
 reserve_big(struct memtable *m, size_t size)
 {
 	uint8_t *big;
 
-	if (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap,
-		m->nchunks + size / CHUNK + 1) == -1)
-		return (-1);
-	big = realloc(m->big, size);
-	if (big == NULL)
-		return (-1);
+	XARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + size / CHUNK + 1);
+	big = xrealloc(m->big, size);
 	m->big = big;
 	m->big_size = size;
-	return (0);
 }
 
 /* Reserve size bytes, so that the next cell_new() cannot fail. */
@@ -229,13 +216,14 @@ reserve(struct memtable *m, size_t size)
 {
 	uint8_t *data;
 
-	if (size > BIG)
-		return (reserve_big(m, size));
+	if (size > BIG) {
+		reserve_big(m, size);
+		return (0);
+	}
 	if (m->filling != NO_CHUNK &&
 	    m->chunks[m->filling].used + size <= CHUNK)
 		return (0);
-	if (BK_ARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(m->chunks, m->chunks_cap, m->nchunks + 1);
 	data = pool_take(m->pool, m->nchunks);
 	if (data == NULL)
 		return (-1);
@@ -331,15 +319,13 @@ probe(const struct memtable *m, uint32_t tag, int64_t ledger_id,
 	return (i);
 }
 
-static int
+static void
 slots_resize(struct memtable *m, uint32_t n)
 {
 	struct slot *slots;
 	uint32_t j;
 
-	slots = calloc(n, sizeof(*slots));
-	if (slots == NULL)
-		return (-1);
+	slots = xcalloc(n, sizeof(*slots));
 	if (m->pool->is_bulk)
 		heap_prefer_huge(slots, n * sizeof(*slots));
 	for (uint32_t i = 0; i < m->nslots; i++) {
@@ -355,7 +341,6 @@ slots_resize(struct memtable *m, uint32_t n)
 	m->bytes -= m->nslots * sizeof(*slots);
 	m->bytes += n * sizeof(*slots);
 	m->nslots = n;
-	return (0);
 }
 
 void
@@ -371,7 +356,7 @@ memtable_trim(struct memtable *m)
 	 * use.
 	 */
 	if (n < m->nslots)
-		(void)slots_resize(m, n);
+		slots_resize(m, n);
 	m->pool->slots = m->nslots;
 }
 
@@ -393,8 +378,7 @@ memtable_prepare(struct memtable *m, int64_t ledger_id, int64_t entry_id,
 	if (m->slots[target->slot].ref != 0)
 		return (MEMTABLE_EXISTS);
 	if (m->nentries >= m->nslots / 3 * 2) {
-		if (slots_resize(m, m->nslots * 2) == -1)
-			return (MEMTABLE_ENOMEM);
+		slots_resize(m, m->nslots * 2);
 		target->slot = probe(m, target->tag, ledger_id, entry_id);
 	}
 	if (reserve(m, cell_size((uint32_t)len)) == -1)
@@ -429,8 +413,7 @@ memtable_overwrite(struct memtable *m, const struct memtable_slot *target,
 int
 memtable_prepare_batch(struct memtable *m, const struct bk_batch_header *h)
 {
-	if (spans_reserve(&m->spans, h->ledger_id) == -1)
-		return (-1);
+	spans_reserve(&m->spans, h->ledger_id);
 	return (reserve(m, cell_size(h->size)));
 }
 
@@ -615,45 +598,37 @@ collect(const struct memtable *m, uint32_t bits, struct memtable_item *items)
 	return (n);
 }
 
-static int
+static void
 list_sorted(const struct memtable *m, uint32_t bits, size_t max,
     struct memtable_item **items, size_t *n)
 {
 	struct memtable_item *a, *b;
 
-	a = malloc((max + 1) * sizeof(*a));
-	b = malloc((max + 1) * sizeof(*b));
-	if (a == NULL || b == NULL) {
-		free(a);
-		free(b);
-		return (-1);
-	}
+	a = xmalloc((max + 1) * sizeof(*a));
+	b = xmalloc((max + 1) * sizeof(*b));
 	*n = collect(m, bits, a);
 	*items = memtable_sort(a, b, *n);
 	free(*items == a ? b : a);
-	return (0);
 }
 
-int
+void
 memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n)
 {
-	return (list_sorted(m, 0, (size_t)m->nentries + m->nbatches, items, n));
+	list_sorted(m, 0, (size_t)m->nentries + m->nbatches, items, n);
 }
 
-int
+void
 memtable_states(const struct memtable *m, struct memtable_item **items,
     size_t *n)
 {
 	struct memtable_item *all;
 	size_t kept = 0;
 
-	if (list_sorted(m, CELL_STATE, m->nstates, items, n) == -1)
-		return (-1);
+	list_sorted(m, CELL_STATE, m->nstates, items, n);
 	all = *items;
 	for (size_t i = 0; i < *n; i++)
 		if (i + 1 == *n || all[i].ledger_id != all[i + 1].ledger_id)
 			all[kept++] = all[i];
 	*n = kept;
-	return (0);
 }

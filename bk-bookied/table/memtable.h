@@ -31,7 +31,7 @@ struct memtable;
  * Create a memtable that will be flushed to entry log `number`. Its items are
  * addressed by references, which start at `base`. For `base`, pass
  * memtable_end() of the previous memtable, or memtable_base_first() if there is
- * none. Return NULL with errno ENOMEM on failure.
+ * none.
  */
 struct memtable *memtable_new(struct memtable_pool *pool, uint32_t number,
     uint32_t base);
@@ -156,12 +156,11 @@ struct memtable_item {
 /*
  * memtable_entries() lists all entries and batches, sorted by ledger id and
  * first entry id. memtable_states() lists the newest state of each ledger,
- * sorted by ledger id. The caller frees *items. Both return -1 if memory runs
- * out.
+ * sorted by ledger id. The caller frees *items.
  */
-int memtable_entries(const struct memtable *m, struct memtable_item **items,
+void memtable_entries(const struct memtable *m, struct memtable_item **items,
     size_t *n);
-int memtable_states(const struct memtable *m, struct memtable_item **items,
+void memtable_states(const struct memtable *m, struct memtable_item **items,
     size_t *n);
 
 #endif

@@ -5,8 +5,8 @@
  */
 #include "bk-bookied/table/memtable_pool.h"
 
-#include "base/array.h"
 #include "base/os/thread.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/heap.h"
 
 #include <sodium.h>
@@ -22,10 +22,9 @@
 struct memtable_pool *
 memtable_pool_new(void)
 {
-	struct memtable_pool *pool = calloc(1, sizeof(*pool));
+	struct memtable_pool *pool = xcalloc(1, sizeof(*pool));
 
-	if (pool != NULL)
-		randombytes_buf(&pool->hash_key, sizeof(pool->hash_key));
+	randombytes_buf(&pool->hash_key, sizeof(pool->hash_key));
 	return (pool);
 }
 
@@ -102,10 +101,8 @@ memtable_pool_free(struct memtable_pool *pool)
 void
 pool_give(struct memtable_pool *pool, uint8_t *chunk)
 {
-	if (BK_ARRAY_RESERVE(pool->chunks, pool->cap, pool->n + 1) == -1)
-		heap_unmap(chunk, POOL_CHUNK);
-	else
-		pool->chunks[pool->n++] = chunk;
+	XARRAY_RESERVE(pool->chunks, pool->cap, pool->n + 1);
+	pool->chunks[pool->n++] = chunk;
 }
 
 uint8_t *

@@ -33,7 +33,7 @@ struct memtable_pool {
 	size_t block_chunks;
 };
 
-/* Create an empty pool. Return NULL if memory runs out. */
+/* Create an empty pool. */
 struct memtable_pool *memtable_pool_new(void);
 void memtable_pool_free(struct memtable_pool *pool);
 /*

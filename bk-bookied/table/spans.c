@@ -4,8 +4,8 @@
  */
 #include "bk-bookied/table/spans.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/hash.h"
 
 #include <stdlib.h>
@@ -16,7 +16,6 @@ struct ledger_spans {
 	int64_t id;
 	struct span *items;
 	size_t n, cap;
-	bool add_failed; /* Set by uthash if memory ran out. */
 };
 
 void
@@ -44,33 +43,25 @@ find_ledger(const struct spans *t, int64_t ledger_id)
 static struct ledger_spans *
 add_ledger(struct spans *t, int64_t ledger_id)
 {
-	struct ledger_spans *l = calloc(1, sizeof(*l));
+	struct ledger_spans *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL)
-		return (NULL);
 	l->id = ledger_id;
 	HASH_ADD(hh, t->ledgers, id, sizeof(l->id), l);
-	if (l->add_failed) {
-		free(l);
-		return (NULL);
-	}
 	t->bytes += sizeof(*l);
 	return (l);
 }
 
-int
+void
 spans_reserve(struct spans *t, int64_t ledger_id)
 {
 	struct ledger_spans *l = find_ledger(t, ledger_id);
 	size_t before;
 
-	if (l == NULL && (l = add_ledger(t, ledger_id)) == NULL)
-		return (-1);
+	if (l == NULL)
+		l = add_ledger(t, ledger_id);
 	before = l->cap;
-	if (BK_ARRAY_RESERVE(l->items, l->cap, l->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(l->items, l->cap, l->n + 1);
 	t->bytes += (l->cap - before) * sizeof(*l->items);
-	return (0);
 }
 
 /* Return the index of the first range that ends at or after `entry_id`. */

@@ -26,8 +26,8 @@ struct spans {
 };
 
 void spans_fini(struct spans *t);
-/* Reserve memory for one spans_add(). Return -1 if memory runs out. */
-int spans_reserve(struct spans *t, int64_t ledger_id);
+/* Reserve memory for one spans_add(). */
+void spans_reserve(struct spans *t, int64_t ledger_id);
 void spans_add(struct spans *t, int64_t ledger_id, const struct span *span);
 /*
  * Return the memtable reference of a batch whose range overlaps the entry ids

@@ -1,17 +1,15 @@
 /* tombstones.c - a sorted array of the tombstones of deleted ledgers. */
 #include "bk-bookied/table/tombstones.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 
-int
+void
 tombstones_add(struct tombstones *t, const struct tombstone *item)
 {
-	if (BK_ARRAY_RESERVE(t->items, t->cap, t->n + 1) == -1)
-		return (-1);
+	XARRAY_RESERVE(t->items, t->cap, t->n + 1);
 	t->items[t->n++] = *item;
-	return (0);
 }
 
 static int

@@ -24,8 +24,8 @@ struct tombstones {
 	size_t n, cap;
 };
 
-/* Add a deleted ledger to the snapshot. Return -1 if memory runs out. */
-int tombstones_add(struct tombstones *t, const struct tombstone *item);
+/* Add a deleted ledger to the snapshot. */
+void tombstones_add(struct tombstones *t, const struct tombstone *item);
 /* Call this after the last tombstones_add() and before any lookup. */
 void tombstones_sort(struct tombstones *t);
 /* Return the ledger's tombstone, or NULL. */

@@ -12,6 +12,7 @@
  */
 #include "bk-bookied/cluster/collection/damage_review.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/collection/surplus.h"
 #include "bk-bookied/store/store.h"
 #include "client/core/lost.h"
@@ -60,8 +61,7 @@ read_ledger(struct review *r, int64_t id)
 	r->trusts_others = false;
 	if (!r->has_end)
 		return (only_outage(status));
-	if (bk_lost_read(&r->meta, &r->lost) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_lost_read(&r->meta, &r->lost));
 	status = bk_underrep_read(tree, id, &mark);
 	bk_mark_fini(&mark);
 	if (status == BK_ENONODE && !history_is_suspect(r->history, id)) {
@@ -72,7 +72,7 @@ read_ledger(struct review *r, int64_t id)
 }
 
 /* Add the entries of `x` that are needed from this bookie for fragment `index`. */
-static int
+static void
 add_needed(const struct review *r, size_t index, const struct store_damaged *x,
     struct bk_runs *needed)
 {
@@ -91,11 +91,9 @@ add_needed(const struct review *r, size_t index, const struct store_damaged *x,
 			continue;
 		for (int64_t e = MAX(x->first, f->first_entry);
 		     (e = bk_quorum_first_on(&q, i, e, last)) >= 0; e++)
-			if (!bk_runs_contain(&r->lost, e) &&
-			    bk_runs_add(needed, e, e) != 0)
-				return (-1);
+			if (!bk_runs_contain(&r->lost, e))
+				xcheck(bk_runs_add(needed, e, e));
 	}
-	return (0);
 }
 
 static enum bk_status
@@ -109,12 +107,10 @@ review_extent(struct review *r, const struct store_damaged *x,
 	struct store_ledger l;
 
 	store_ledger(store, x->ledger_id, &l);
-	if (l.known && !r->has_end &&
-	    bk_runs_add(&needed, x->first, x->last) != 0)
-		status = BK_ENOMEM;
+	if (l.known && !r->has_end)
+		xcheck(bk_runs_add(&needed, x->first, x->last));
 	for (size_t i = 0; r->has_end && i < r->meta.nfragments; i++)
-		if (add_needed(r, i, x, &needed) != 0)
-			status = BK_ENOMEM;
+		add_needed(r, i, x, &needed);
 	if (status == BK_OK && !*is_outdated)
 		store_set_needed(store, x, &needed);
 	bk_runs_fini(&needed);
@@ -132,8 +128,7 @@ review_preserved(struct review *r, const bool *is_outdated)
 	int64_t *ids;
 	size_t n;
 
-	if (store_limbo_list(c->store, &ids, &n, &is_needed) == -1)
-		return (BK_ENOMEM);
+	store_limbo_list(c->store, &ids, &n, &is_needed);
 	for (size_t i = 0; !is_needed && i < n; i++) {
 		status = read_ledger(r, ids[i]);
 		is_needed = status != BK_OK || !r->trusts_others ||
@@ -154,8 +149,7 @@ damage_review(const struct history_config *c, struct history *h,
 	struct store_damaged *extents;
 	size_t n;
 
-	if (store_list_damaged(c->store, &extents, &n) == -1)
-		return (BK_ENOMEM);
+	store_list_damaged(c->store, &extents, &n);
 	for (size_t i = 0; status == BK_OK && i < n; i++)
 		status = review_extent(&r, &extents[i], is_outdated);
 	if (status == BK_OK && store_has_preserved(c->store))

@@ -3,6 +3,7 @@
 
 #include "base/backoff.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/clock/age_clock.h"
 #include "client/name/retention/due_ledger.h"
 #include "client/name/retention/last_ledger.h"
@@ -91,14 +92,14 @@ static void
 note_failure(struct expiry *e, const char *name, enum bk_status status)
 {
 	bool is_outage = status == BK_EUNREACHABLE || status == BK_ETIMEOUT;
-	char *copy = strdup(name);
+	char *copy = xstrdup(name);
 
 	if (!is_outage || !e->reported_outage)
 		bk_log(BK_LOG_WARNING,
 		    "%s: cannot apply the retention limits: %s; retrying later",
 		    name, bk_status_text(status));
 	e->reported_outage |= is_outage;
-	if (copy != NULL && tsearch(copy, &e->failed_logs, by_name) == NULL)
+	if (tsearch(copy, &e->failed_logs, by_name) == NULL)
 		free(copy);
 }
 
@@ -271,10 +272,8 @@ struct expiry *
 expiry_start(struct bk_loop *loop, const struct bk_tree *tree,
     const char *store_dir, int64_t interval, bool may_hurry)
 {
-	struct expiry *e = malloc(sizeof(*e));
+	struct expiry *e = xmalloc(sizeof(*e));
 
-	if (e == NULL)
-		return (NULL);
 	*e = (struct expiry){.loop = loop,
 	    .tree = tree,
 	    .store_dir = store_dir,

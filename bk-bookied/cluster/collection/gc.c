@@ -18,6 +18,7 @@
  */
 #include "bk-bookied/cluster/collection/gc.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/collection/damage_review.h"
 #include "bk-bookied/cluster/collection/in_use.h"
 #include "bk-bookied/cluster/collection/surplus.h"
@@ -416,12 +417,12 @@ collect(struct pass *p)
 	g->is_outdated = false;
 	if (status == BK_ECANCELED)
 		return (status);
-	if (store_ledgers(g->config.store, &p->local.id, &p->local.n) == -1 ||
-	    ids_alloc(&p->surplus, p->local.n) == -1 ||
+	store_ledgers(g->config.store, &p->local.id, &p->local.n);
+	if (ids_alloc(&p->surplus, p->local.n) == -1 ||
 	    ids_alloc(&p->absent, p->local.n) == -1 ||
-	    ids_alloc(&p->suspect, p->local.n) == -1 ||
-	    (p->is_in_use = calloc(p->local.n + 1, sizeof(bool))) == NULL)
+	    ids_alloc(&p->suspect, p->local.n) == -1)
 		return (BK_ENOMEM);
+	p->is_in_use = xcalloc(p->local.n + 1, sizeof(bool));
 	if (status == BK_OK && p->local.n > 0)
 		status = look_up(p);
 	if (status != BK_OK || g->is_outdated)
@@ -543,10 +544,8 @@ on_suspected(void *arg)
 struct gc *
 gc_open(const struct history_config *config)
 {
-	struct gc *g = calloc(1, sizeof(*g));
+	struct gc *g = xcalloc(1, sizeof(*g));
 
-	if (g == NULL)
-		return (NULL);
 	g->config = *config;
 	if ((g->history = history_new(config, on_suspected, g)) != NULL)
 		return (g);

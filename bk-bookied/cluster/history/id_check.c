@@ -62,10 +62,9 @@ id_check(const struct bk_tree *tree, struct store *store)
 	/* List the local ledgers before reading the id counter. In the opposite
 	 * order, a ledger created between the two steps would seem to have an
 	 * id that the counter has not issued. */
-	if (store_used_ids(store, &ids, &n) == 0) {
-		status = check(tree, ids, n);
-		free(ids);
-	}
+	store_used_ids(store, &ids, &n);
+	status = check(tree, ids, n);
+	free(ids);
 	if (status != BK_OK && status != BK_ECANCELED)
 		bk_log(BK_LOG_WARNING,
 		    "cannot check or advance the ledger id counter: %s; "

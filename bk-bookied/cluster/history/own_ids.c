@@ -1,6 +1,7 @@
 /* own_ids.c - follows the records of renamed bookies back from the present id. */
 #include "bk-bookied/cluster/history/own_ids.h"
 
+#include "base/xalloc.h"
 #include "meta/bookie/registry.h"
 #include "meta/bookie/renamed.h"
 
@@ -61,9 +62,7 @@ read_ids(struct own_ids *own, const struct bk_tree *tree, const char *bookie_id,
 		status = bk_renamed_list(tree, &own->renamed);
 	if (status != BK_OK && status != BK_ENONODE)
 		return (status);
-	own->ids = calloc(own->renamed.nchildren + 1, sizeof(*own->ids));
-	if (own->ids == NULL)
-		return (BK_ENOMEM);
+	own->ids = xcalloc(own->renamed.nchildren + 1, sizeof(*own->ids));
 	own->ids[own->n++] = bookie_id;
 	status = BK_OK;
 	for (size_t known = 0; known < own->n && status == BK_OK;) {

@@ -10,6 +10,7 @@
  */
 #include "bk-bookied/cluster/identity/cookie.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/history/generation.h"
 #include "bk-bookied/cluster/history/history.h"
 #include "bk-bookied/cluster/identity/cookie_paths.h"
@@ -54,11 +55,10 @@ build_expected(struct check *k)
 	const struct cookie_subject *s = k->subject;
 
 	k->expected.layout_version = 5;
-	k->expected.bookie_id = strdup(s->bookie_id);
+	k->expected.bookie_id = xstrdup(s->bookie_id);
 	if (s->instance_id != NULL)
-		k->expected.instance_id = strdup(s->instance_id);
-	if (k->expected.bookie_id == NULL ||
-	    cookie_paths_set(&k->expected, s->paths) == -1 ||
+		k->expected.instance_id = xstrdup(s->instance_id);
+	if (cookie_paths_set(&k->expected, s->paths) == -1 ||
 	    (s->instance_id != NULL && k->expected.instance_id == NULL)) {
 		bk_log(BK_LOG_ERROR,
 		    "cannot prepare the bookie's cookie (identity record): "
@@ -178,8 +178,8 @@ write_file(const char *dir, const struct bk_cookie *c)
 	struct bk_buf b;
 
 	bk_buf_init(&b);
-	if (bk_cookie_encode(c, &b) != 0 ||
-	    cookiefile_write(dir,
+	xcheck(bk_cookie_encode(c, &b));
+	if (cookiefile_write(dir,
 		(struct bk_bytes){bk_buf_head(&b), bk_buf_len(&b)}) == -1) {
 		status = errno == ENOSPC ? BK_ENOSPACE : BK_ESYS;
 		bk_log(BK_LOG_ERROR, "%s: %s", dir, strerror(errno));
@@ -328,10 +328,10 @@ write_cookies(struct check *k)
 
 	for (size_t i = 0; status == BK_OK && i < k->ndirs; i++)
 		status = write_file(dir_at(k->subject, i), &k->expected);
-	if (status == BK_OK && !k->stored)
-		status = bk_cookie_encode(&k->expected, &b) != 0 ?
-		    BK_ENOMEM :
-		    create_stored(k, bk_buf_content(&b));
+	if (status == BK_OK && !k->stored) {
+		xcheck(bk_cookie_encode(&k->expected, &b));
+		status = create_stored(k, bk_buf_content(&b));
+	}
 	bk_buf_fini(&b);
 	return (status);
 }
@@ -488,8 +488,8 @@ cookie_update_paths(const struct bk_tree *tree,
 	struct bk_buf b = {0};
 	enum bk_status status = check_init(&k, tree, subject);
 
-	if (status == BK_OK && bk_cookie_encode(&k.expected, &b) != 0)
-		status = BK_ENOMEM;
+	if (status == BK_OK)
+		xcheck(bk_cookie_encode(&k.expected, &b));
 	for (size_t i = 0; status == BK_OK && i < k.ndirs; i++)
 		if (cookiefile_write(dir_at(subject, i), bk_buf_content(&b)) ==
 		    -1)

@@ -1,6 +1,7 @@
 /* cookiefile.c - reading and writing DIR/current/VERSION. */
 #include "bk-bookied/cluster/identity/cookiefile.h"
 #include "base/file/dir.h"
+#include "base/xalloc.h"
 #include "bk-bookied/conf/paths.h"
 #include "bk-bookied/io/filenames.h"
 
@@ -81,8 +82,8 @@ read_cookie_file(int at, struct bk_buf *out)
 	if (fd == -1)
 		return (errno == ENOENT ? 0 : -1);
 	do {
-		p = bk_buf_reserve(out, 4096);
-		n = p != NULL ? read(fd, p, 4096) : -1;
+		p = xbuf_reserve(out, 4096);
+		n = read(fd, p, 4096);
 		if (n > 0)
 			bk_buf_commit(out, (size_t)n);
 	} while (n > 0 && bk_buf_len(out) <= COOKIE_MAX);

@@ -9,6 +9,7 @@
 
 #include "base/backoff.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/cluster/history/history.h"
 #include "bk-bookied/cluster/history/own_ids.h"
 #include "bk-bookied/store/store.h"
@@ -183,8 +184,7 @@ has_entries(struct store *store)
 	struct store_ledger l = {.last_entry = -1};
 	struct ids local;
 
-	if (store_ledgers(store, &local.id, &local.n) == -1)
-		return (false);
+	store_ledgers(store, &local.id, &local.n);
 	for (size_t i = 0; i < local.n && l.last_entry < 0; i++)
 		store_ledger(store, local.id[i], &l);
 	ids_fini(&local);
@@ -237,7 +237,7 @@ enum bk_status
 limbo_search_start(const struct limbo_search_config *config,
     struct limbo_search **search)
 {
-	struct limbo_search *s = *search = calloc(1, sizeof(*s));
+	struct limbo_search *s = *search = xcalloc(1, sizeof(*s));
 	enum bk_status status = BK_ENOMEM;
 	bool is_done = false;
 

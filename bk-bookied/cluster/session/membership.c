@@ -8,6 +8,7 @@
 #include "bk-bookied/cluster/session/membership.h"
 #include "base/file/path.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "connect/cluster.h"
 
 #include <inttypes.h>
@@ -138,12 +139,10 @@ enum bk_status
 membership_open(struct bk_loop *loop, const struct membership_config *config,
     struct membership **membership)
 {
-	struct membership *s = calloc(1, sizeof(*s));
+	struct membership *s = xcalloc(1, sizeof(*s));
 	enum bk_status status;
 
 	*membership = NULL;
-	if (s == NULL)
-		return (BK_ENOMEM);
 	s->config = *config;
 	status = parse_cluster(s);
 	if (status == BK_OK)
@@ -237,7 +236,7 @@ registration_state(void *arg, enum bk_status status)
 		s->config.failed(s->config.arg, status);
 }
 
-static enum bk_status
+static void
 begin_registration(struct membership *s, const char *id,
     const struct bk_service_info *info, bool readonly, bool stays)
 {
@@ -250,25 +249,23 @@ begin_registration(struct membership *s, const char *id,
 	if (stays && membership_is_local(s))
 		(void)bk_absolute_path(s->uri.dir, s->info.store,
 		    sizeof(s->info.store));
-	if (bk_service_info_encode(&s->info, &payload) == 0)
-		s->registration = bk_registration_new(&s->cluster.tree, id,
-		    bk_buf_content(&payload),
-		    stays ? BK_NODE_PERSISTENT : BK_NODE_EPHEMERAL, readonly,
-		    registration_state, s);
+	xcheck(bk_service_info_encode(&s->info, &payload));
+	s->registration = xnonnull(
+	    bk_registration_new(&s->cluster.tree, id, bk_buf_content(&payload),
+		stays ? BK_NODE_PERSISTENT : BK_NODE_EPHEMERAL, readonly,
+		registration_state, s));
 	bk_buf_fini(&payload);
-	return (s->registration != NULL ? BK_OK : BK_ENOMEM);
 }
 
 enum bk_status
 membership_register(struct membership *s, const char *bookie_id,
     const struct bk_service_info *info, bool readonly, bool stays)
 {
-	enum bk_status status =
-	    begin_registration(s, bookie_id, info, readonly, stays);
+	enum bk_status status = BK_OK;
 
-	if (status == BK_OK)
-		status = bk_event_wait(s->cluster.tree.meta->env,
-		    &s->registered, BK_FOREVER);
+	begin_registration(s, bookie_id, info, readonly, stays);
+	status = bk_event_wait(s->cluster.tree.meta->env, &s->registered,
+	    BK_FOREVER);
 	/* BK_EEXIST means that the registration node from the bookie's previous
 	 * run still exists. That is not an error, because clients can find the
 	 * bookie through the old node until a new node replaces it. */
@@ -303,9 +300,10 @@ membership_set_space(struct membership *s, int64_t free_bytes, int64_t total)
 		return;
 	/* A client would take 0 for an unknown amount. */
 	s->info.free_space = MAX(free_bytes, 1);
-	if (s->registration != NULL &&
-	    bk_service_info_encode(&s->info, &payload) == 0)
+	if (s->registration != NULL) {
+		xcheck(bk_service_info_encode(&s->info, &payload));
 		bk_registration_update(s->registration, &payload);
+	}
 	bk_buf_fini(&payload);
 }
 

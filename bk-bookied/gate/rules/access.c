@@ -8,6 +8,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include "base/xalloc.h"
 #include "client/name/named_log.h"
 #include "daemon/conn/missing_rights.h"
 #include "meta/hub/hub_tree.h"
@@ -18,7 +19,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define HASH_NONFATAL_OOM 1
 #include <uthash.h>
 
 struct known_log {
@@ -159,16 +159,13 @@ rules_learn_log(struct rules_peer *peer, int64_t chain_id, const char *name)
 	size_t size = strlen(name) + 1;
 	struct known_log *log;
 
-	if (chain_id < 0 || rules_known_log(peer, chain_id) != NULL ||
-	    (log = calloc(1, sizeof(*log) + size)) == NULL)
+	if (chain_id < 0 || rules_known_log(peer, chain_id) != NULL)
 		return;
+	log = xcalloc(1, sizeof(*log) + size);
 	log->chain_id = chain_id;
 	memcpy(log->name, name, size);
 	HASH_ADD(hh, peer->logs, chain_id, sizeof(chain_id), log);
-	if (log->hh.tbl == NULL)
-		free(log);
-	else
-		peer->log_bytes += sizeof(*log) + size;
+	peer->log_bytes += sizeof(*log) + size;
 }
 
 void
@@ -206,7 +203,8 @@ look_up_log(struct check *k, const char *name)
 	return (status == BK_ENONODE || status == BK_EBADMETA ? BK_OK : status);
 }
 
-/* Copy the name of a ledger's log to the zeroed `log`, if the ledger is part of this chain. */
+/* Copy the name of a ledger's log to the zeroed `log`, if the ledger is part of this
+ * chain. */
 static void
 read_log_name(struct check *k, int64_t ledger_id, int64_t chain_id,
     char log[BK_NAME_MAX + 1])

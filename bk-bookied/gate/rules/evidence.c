@@ -6,6 +6,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include "base/xalloc.h"
 #include "client/core/credentials.h"
 #include "client/core/lac.h"
 #include "client/ledger/outliers.h"
@@ -24,22 +25,20 @@
 
 /* A bookie that may have missed entries accepts any LAC. If all bookies name their last
  * entry, the ledger cannot end after the highest of those. */
-static enum bk_status
+static void
 limit_to_stored(struct bk_lac_config config, struct ledger_end *end)
 {
 	struct bk_lac_result found;
 	struct bk_lac_query *q;
 
 	config.needs_last_entry = true;
-	if ((q = bk_lac_query_new(&config)) == NULL)
-		return (BK_ENOMEM);
+	q = xnonnull(bk_lac_query_new(&config));
 	if (bk_lac_query_wait(q, &found) == BK_OK) {
 		end->possible =
 		    MAX(config.fragment->first_entry - 1, found.last_stored);
 		end->confirmed = MIN(end->confirmed, end->possible);
 	}
 	bk_lac_query_free(q);
-	return (BK_OK);
 }
 
 /* Ask every bookie, because a reader may have seen a value that only one has. */
@@ -56,8 +55,7 @@ ask_all(struct bk_lac_config config, struct ledger_end *end,
 	config.quorum.ack_quorum = 1;
 	config.fence_key = NULL;
 	config.timeout = STRAGGLER_TIMEOUT;
-	if ((q = bk_lac_query_new(&config)) == NULL)
-		return (BK_ENOMEM);
+	q = xnonnull(bk_lac_query_new(&config));
 	status = bk_lac_query_wait(q, &found);
 	is_covered = bk_quorum_covered(&needed, bk_lac_query_responders(q));
 	bk_lac_query_free(q);
@@ -65,8 +63,10 @@ ask_all(struct bk_lac_config config, struct ledger_end *end,
 	end->confirmed = MAX(end->confirmed, found.lac);
 	if (status == BK_OK)
 		end->possible = MAX(end->confirmed, found.last_stored);
-	if (status == BK_OK && end->confirmed > found.last_stored)
-		return (limit_to_stored(config, end));
+	if (status == BK_OK && end->confirmed > found.last_stored) {
+		limit_to_stored(config, end);
+		return (BK_OK);
+	}
 	return (is_covered ? BK_OK : BK_ENOTENOUGH);
 }
 
@@ -120,8 +120,7 @@ rules_find_end(struct check *k, const struct ledger_write *w, bool fence,
 	/* One dead bookie must not stop a writer that has another. */
 	config.quorum = keys.quorum;
 	config.quorum.ack_quorum = MAX(m->ack_quorum, MIN(m->write_quorum, 2));
-	if ((q = bk_lac_query_new(&config)) == NULL)
-		return (BK_ENOMEM);
+	q = xnonnull(bk_lac_query_new(&config));
 	status = bk_lac_query_wait(q, &found);
 	end->confirmed = MAX(end->confirmed, found.lac);
 	status = status == BK_OK ? ask_all(config, end, &last_stored) :

@@ -2,6 +2,7 @@
 #include "bk-bookied/gate/rules/growth.h"
 
 #include "base/text/quantity.h"
+#include "base/xalloc.h"
 #include "bk-bookied/gate/rules/rules_impl.h"
 #include "client/ledger/parked.h"
 #include "meta/zk/zk_limits.h"
@@ -12,7 +13,8 @@
 
 #define DAY (86400 * BK_SECOND)
 #define RESERVE_MIN (64 << 10)
-/* A ledger is closed only once, so a close that adds at most this much is never refused. */
+/* A ledger is closed only once, so a close that adds at most this much is never
+ * refused. */
 #define PLAIN_CLOSE 256
 /* Later operations of a transaction count as if their nodes were empty. */
 #define MEASURED_OPS 4
@@ -279,8 +281,8 @@ growth_set(struct growth *g, const struct bk_tree *tree,
     struct bk_server_conn *conn, const struct bk_meta_op *op,
     char why[RULES_WHY])
 {
-	struct bk_meta_call *call =
-	    bk_meta_call_new(BK_META_CALL_SET, op->path, op->data, NULL, NULL);
+	struct bk_meta_call *call = xnonnull(
+	    bk_meta_call_new(BK_META_CALL_SET, op->path, op->data, NULL, NULL));
 	struct growth_claim claim;
 	enum bk_status status = call != NULL ?
 	    growth_claim(g, tree, conn, call, &claim, why) :

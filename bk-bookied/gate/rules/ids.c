@@ -6,7 +6,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <string.h>
 
@@ -63,8 +63,8 @@ rules_note_drawn(struct rules_peer *peer, int64_t range, const char *path)
 	}
 	if (peer->ndrawn == DRAWN_MAX)
 		rules_note_used(peer, peer->drawn[0]);
-	if (BK_ARRAY_GROW(peer->drawn, peer->ndrawn) == 0)
-		peer->drawn[peer->ndrawn++] = range << 32 | low;
+	XARRAY_GROW(peer->drawn, peer->ndrawn);
+	peer->drawn[peer->ndrawn++] = range << 32 | low;
 }
 
 static size_t

@@ -6,6 +6,7 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/gate/rules/growth.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
@@ -90,8 +91,7 @@ check_creation(struct check *k, struct ledger_write *w)
 	if (!rules_was_drawn(k->peer, w->id))
 		return (BK_EEXIST);
 	bare.ncustom = 0;
-	if (bk_ledger_meta_copy(&w->next, &bare) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(&w->next, &bare));
 	(void)bk_ledger_read(k->tree, bk_chain_last_ledger(&at), BK_NO_WATCH,
 	    &previous, NULL);
 	status = check_ensemble(k, &w->next, w->next.fragments, &previous);
@@ -294,8 +294,7 @@ check_change(struct check *k, struct bk_meta_op *op, struct ledger_write *w,
 		return (rules_refuse(k, "change the settings of a ledger"));
 	if (w->asked.state < w->stored.state)
 		return (rules_refuse(k, "reopen a ledger"));
-	if (bk_ledger_meta_copy(&w->next, &w->stored) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(&w->next, &w->stored));
 	w->next.ctoken = 0;
 	if ((status = rules_take_properties(k, w)) != BK_OK)
 		return (status);

@@ -5,6 +5,8 @@
  */
 #include "bk-bookied/gate/rules/rules_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,13 +18,12 @@ struct rules_peer *
 rules_peer_new(const struct bk_tree *tree, struct bk_client *client,
     struct bk_server_conn *conn, struct growth *growth)
 {
-	struct rules_peer *peer = malloc(sizeof(*peer));
+	struct rules_peer *peer = xmalloc(sizeof(*peer));
 
-	if (peer != NULL)
-		*peer = (struct rules_peer){.tree = tree,
-		    .client = client,
-		    .conn = conn,
-		    .growth = growth};
+	*peer = (struct rules_peer){.tree = tree,
+	    .client = client,
+	    .conn = conn,
+	    .growth = growth};
 	return (peer);
 }
 

@@ -10,6 +10,7 @@
 #include "bk-bookied/store/maintenance/store_compact_choice.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/jobs/packer.h"
 
@@ -208,8 +209,7 @@ install_output(struct store *s, const struct compacting *c)
 	const struct compacted *r = &c->result;
 	struct fileset *set = fileset_with(s->set, r->index);
 
-	if (set == NULL ||
-	    logs_add_replacement(s->logs, c->config.dir, c->config.number,
+	if (logs_add_replacement(s->logs, c->config.dir, c->config.number,
 		r->log_bytes, r->replaced, r->nreplaced) == -1) {
 		fileset_unref(set);
 		return (-1);
@@ -391,8 +391,9 @@ task_start_compact(struct store *s)
 	struct store_tasks *t = s->tasks;
 	struct compacting *c;
 
-	if (is_postponed(t) || (c = calloc(1, sizeof(*c))) == NULL)
+	if (is_postponed(t))
 		return (false);
+	c = xcalloc(1, sizeof(*c));
 	c->config.dir = space_choose(s->space);
 	if (t->usage.n == 0 || !choose_logs(s, &c->config, c->old)) {
 		/*

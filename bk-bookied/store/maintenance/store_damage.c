@@ -4,6 +4,8 @@
  */
 #include "bk-bookied/store/maintenance/store_tasks.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 struct damage *
@@ -26,22 +28,21 @@ store_retry_damaged(struct store *s)
 	store_reclaim(s);
 }
 
-int
+void
 store_list_damaged(struct store *s, struct store_damaged **list, size_t *n)
 {
 	struct index_entries found = {0};
 
 	*list = NULL;
-	if (damage_list(store_damage(s), 0, UINT32_MAX, &found) == 0)
-		*list = calloc(found.n + 1, sizeof(**list));
-	for (*n = 0; *list != NULL && *n < found.n; (*n)++) {
+	damage_list(store_damage(s), 0, UINT32_MAX, &found);
+	*list = xcalloc(found.n + 1, sizeof(**list));
+	for (*n = 0; *n < found.n; (*n)++) {
 		const struct index_entry *x = &found.items[*n];
 
 		(*list)[*n] = (struct store_damaged){x->ledger_id, x->first,
 		    x->last, x->log, x->offset};
 	}
 	index_entries_fini(&found);
-	return (*list != NULL ? 0 : -1);
 }
 
 void

@@ -5,6 +5,7 @@
 #include "bk-bookied/store/maintenance/store_tasks.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/files/lookup.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/jobs/merge.h"
@@ -111,10 +112,6 @@ install_merged(struct store *s, const struct merging *m)
 {
 	struct fileset *set = fileset_with(s->set, m->merged);
 
-	/* If memory runs out, keep using the merge's input files. They have
-	 * been unlinked, but their descriptors are still open. */
-	if (set == NULL)
-		return;
 	fileset_unref(s->set);
 	s->set = set;
 	s->stats.merges++;
@@ -194,8 +191,8 @@ task_start_merge(struct store *s)
 
 	if (space_readonly(s->space) || first == s->set->n)
 		return (false);
-	m = calloc(1, sizeof(*m));
-	if (m == NULL || task_init(&m->task, s, merge_run, merge_done) == -1) {
+	m = xcalloc(1, sizeof(*m));
+	if (task_init(&m->task, s, merge_run, merge_done) == -1) {
 		free(m);
 		return (false);
 	}

@@ -5,6 +5,7 @@
 #include "bk-bookied/store/maintenance/store_tasks.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/io/disk.h"
 #include "bk-bookied/io/disk_hint.h"
 
@@ -149,8 +150,8 @@ task_start_count(struct store *s)
 	if (!t->count_due)
 		return (false);
 	t->count_due = false;
-	c = calloc(1, sizeof(*c));
-	if (c != NULL && task_init(&c->task, s, count_run, count_done) == 0) {
+	c = xcalloc(1, sizeof(*c));
+	if (task_init(&c->task, s, count_run, count_done) == 0) {
 		if (task_submit(&c->task) == 0) {
 			t->count_requested = c->task.is_partial;
 			return (true);
@@ -199,10 +200,8 @@ drop_done(struct bk_thread_job *job)
 bool
 task_start_removal(struct store *s, const uint32_t *logs, size_t n)
 {
-	struct dropping *d = calloc(1, sizeof(*d) + n * sizeof(*logs));
+	struct dropping *d = xcalloc(1, sizeof(*d) + n * sizeof(*logs));
 
-	if (d == NULL)
-		return (false);
 	d->task.job =
 	    (struct bk_thread_job){.run = drop_run, .done = drop_done};
 	d->task.s = s;

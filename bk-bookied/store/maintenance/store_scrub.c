@@ -8,8 +8,8 @@
  */
 #include "bk-bookied/store/maintenance/store_tasks.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-bookied/jobs/scrub.h"
 
 #include <errno.h>
@@ -111,10 +111,7 @@ begin_pass(struct store_scrub *c)
 
 	if (task_list_tombstones(s, &c->tombstones) == -1)
 		return (-1);
-	if (logs_list(s->logs, &c->logs, &c->nlogs) == -1) {
-		tombstones_fini(&c->tombstones);
-		return (-1);
-	}
+	logs_list(s->logs, &c->logs, &c->nlogs);
 	c->set = fileset_ref(s->set);
 	c->at = 0;
 	c->awaited = 0;
@@ -214,11 +211,11 @@ scrub_done(struct bk_thread_job *job)
 		return;
 	c->stats.done += part->bytes;
 	c->stats.damaged += part->ndamaged;
-	if (part->file == NULL && part->ndamaged > 0 &&
-	    BK_ARRAY_RESERVE(c->findings, c->findings_cap, c->nfindings + 1) ==
-		0)
+	if (part->file == NULL && part->ndamaged > 0) {
+		XARRAY_RESERVE(c->findings, c->findings_cap, c->nfindings + 1);
 		c->findings[c->nfindings++] =
 		    (struct finding){part->log, part->ndamaged};
+	}
 	for (size_t i = 0; i < part->nfound; i++)
 		store_limbo_range(c->s, part->found[i].low,
 		    part->found[i].high);
@@ -239,17 +236,11 @@ scrub_done(struct bk_thread_job *job)
 struct store_scrub *
 store_scrub_new(struct store *s)
 {
-	struct store_scrub *c = calloc(1, sizeof(*c));
+	struct store_scrub *c = xcalloc(1, sizeof(*c));
 
-	if (c == NULL)
-		return (NULL);
 	c->s = s;
 	c->job = (struct bk_thread_job){.run = scrub_run, .done = scrub_done};
-	c->timer = bk_timer_new(s->loop, next_step, c);
-	if (c->timer == NULL) {
-		free(c);
-		return (NULL);
-	}
+	c->timer = xnonnull(bk_timer_new(s->loop, next_step, c));
 	return (c);
 }
 

@@ -4,6 +4,8 @@
  */
 #include "bk-bookied/store/maintenance/store_tasks.h"
 
+#include "base/xalloc.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
@@ -36,8 +38,7 @@ add_tombstone(void *arg, struct ledger *l)
 	item.min_log = extra->min_log;
 	item.is_expired =
 	    l->deleted && extra->fenced_until < store_wall_clock();
-	if (tombstones_add(t->tombstones, &item) == -1)
-		t->failed = true;
+	tombstones_add(t->tombstones, &item);
 }
 
 int
@@ -133,21 +134,15 @@ store_reclaim(struct store *s)
 struct store_tasks *
 store_tasks_new(struct store *s)
 {
-	struct store_tasks *t = calloc(1, sizeof(*t));
+	struct store_tasks *t = xcalloc(1, sizeof(*t));
 
-	if (t == NULL)
-		return (NULL);
 	t->s = s;
 	marks_init(&t->marks, s->dirs[0]);
 	/* Wait a second before recounting the live data, so that several ledger
 	 * deletions share one count. */
 	t->count_pause = BK_SECOND;
-	t->count = bk_timer_new(s->loop, count_is_due, t);
-	t->compact = bk_timer_new(s->loop, task_compact_due, t);
-	if (t->count == NULL || t->compact == NULL) {
-		store_tasks_free(t);
-		return (NULL);
-	}
+	t->count = xnonnull(bk_timer_new(s->loop, count_is_due, t));
+	t->compact = xnonnull(bk_timer_new(s->loop, task_compact_due, t));
 	return (t);
 }
 

@@ -3,4 +3,4 @@
 # test: t/unit/bookie/cluster/loss_rules.c
 # case: the recorded time covers every ledger from a fast clock
 # expect: a ledger below the highest is covered
-/^history_ledger_added(/,/^}/s/(void)bk_buf_put(.*/;/
+/^history_ledger_added(/,/^}/s/xbuf_put(.*/;/

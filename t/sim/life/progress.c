@@ -110,8 +110,7 @@ survey_garbage(struct survey *s, const struct machine *b)
 	int64_t *ids;
 	size_t n;
 
-	if (store_ledgers(b->store, &ids, &n) == -1)
-		abort();
+	store_ledgers(b->store, &ids, &n);
 	for (size_t i = 0; i < n; i++) {
 		store_ledger(b->store, ids[i], &state);
 		if (!life_metadata(s->life, ids[i], &m)) {

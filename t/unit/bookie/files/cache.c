@@ -32,11 +32,13 @@ read_extent_of(int64_t ledger_id, int64_t first, size_t len)
 		if (bk_batch_add(&builder, &e) == -1)
 			abort();
 	}
-	if (bk_batch_finish(&builder, NULL, &batch) == -1 ||
-	    (x = loaded_extent_copy(&location, bk_buf_content(&batch))) ==
-		NULL ||
-	    loaded_extent_open(x, NULL) == -1)
+	if (bk_batch_finish(&builder, NULL, &batch) == -1) {
 		abort();
+	} else {
+		x = loaded_extent_copy(&location, bk_buf_content(&batch));
+		if (loaded_extent_open(x, NULL) == -1)
+			abort();
+	}
 	bk_batch_builder_fini(&builder);
 	bk_buf_fini(&batch);
 	return (x);

@@ -177,9 +177,9 @@ test_partial_merge(void)
 				 .logs = f.store->logs,
 				 .tombstones = &tombstones},
 	    (struct pause){0});
-	if (merged == NULL ||
-	    (cursor = index_cursor_new(merged, INDEX_STATES)) == NULL)
+	if (merged == NULL)
 		err(1, "merge");
+	cursor = index_cursor_new(merged, INDEX_STATES);
 	ok(index_cursor_state(cursor, &state, &encoded) == 1 &&
 		state.ledger_id == 1 && state.deleted,
 	    "the merged index has the tombstone");

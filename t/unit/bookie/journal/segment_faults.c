@@ -146,7 +146,7 @@ test_full_disk(void)
 	    .number = 1,
 	    .changed = ignore_change});
 	arm(DISK_FILL, NULL, ENOSPC);
-	if (p == NULL || spares_start(p) == -1)
+	if (spares_start(p) == -1)
 		err(1, "spares");
 	await(spares_full, p);
 	ok(spares_take(p, false, 1) == NULL && errno == ENOSPC,

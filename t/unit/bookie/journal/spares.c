@@ -136,7 +136,7 @@ start(const char *const *dir, uint64_t size, void (*on_change)(void *))
 	    .changed = on_change};
 
 	spares = spares_new(&config);
-	if (spares == NULL || spares_start(spares) == -1)
+	if (spares_start(spares) == -1)
 		err(1, "%s", *dir);
 }
 

@@ -282,8 +282,7 @@ has_id(struct store *s, int64_t id)
 	size_t n;
 	bool has = false;
 
-	if (store_ledgers(s, &ids, &n) == -1)
-		return (false);
+	store_ledgers(s, &ids, &n);
 	for (size_t i = 0; i < n; i++)
 		has = has || ids[i] == id;
 	free(ids);

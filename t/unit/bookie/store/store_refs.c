@@ -22,7 +22,7 @@ go_on_at(struct store *s, uint32_t base)
 		return (false);
 	memtable_free(s->active);
 	s->active = memtable_new(s->pool, number, base);
-	return (s->active != NULL);
+	return (true);
 }
 
 static bool
