@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "meta/bookie/registry.h"
 #include "meta/gate/gate_owner.h"
@@ -129,9 +130,9 @@ clear_if_corrupt(const struct bk_tree *t)
 	if (status != BK_EBADMETA)
 		return (BK_OK);
 	bk_tree_path(t, path, BK_ADMITTED_PATH);
-	if ((status = bk_admitted_encode(&l, &text)) == BK_OK)
-		status = bk_node_set(t->meta, path, bk_buf_content(&text),
-		    BK_ANY_VERSION, NULL);
+	xcheck(bk_admitted_encode(&l, &text));
+	status = bk_node_set(t->meta, path, bk_buf_content(&text),
+	    BK_ANY_VERSION, NULL);
 	bk_buf_fini(&text);
 	return (status);
 }
@@ -172,13 +173,11 @@ admission_review(const struct bk_tree *t)
 
 /* The functions below wait for the daemons' confirmations. */
 
-static enum bk_status
+static void
 add_missing(struct bk_buf *missing, const char *daemon)
 {
-	return (bk_buf_printf(missing, "%s%s",
-		    bk_buf_len(missing) > 0 ? ", " : "", daemon) == 0 ?
-		BK_OK :
-		BK_ENOMEM);
+	xbuf_printf(missing, "%s%s", bk_buf_len(missing) > 0 ? ", " : "",
+	    daemon);
 }
 
 static enum bk_status
@@ -192,8 +191,10 @@ check_daemon(const struct bk_tree *t, const char *daemon, int32_t version,
 	bk_tree_path(t, path, BK_ADMITTED_PATH "/%s", daemon);
 	status = bk_tree_get(t, path, &node);
 	if (status == BK_ENONODE ||
-	    (status == BK_OK && bk_digits_parse(node.data) < version))
-		status = add_missing(missing, daemon);
+	    (status == BK_OK && bk_digits_parse(node.data) < version)) {
+		add_missing(missing, daemon);
+		status = BK_OK;
+	}
 	bk_node_fini(&node);
 	return (status);
 }
@@ -217,8 +218,7 @@ check_lost_hub(const struct bk_tree *t, struct bk_buf *missing)
 			status = BK_OK;
 	}
 	if (status == BK_OK && *shard.owner != '\0')
-		status =
-		    add_missing(missing, "a hub that has lost its session");
+		add_missing(missing, "a hub that has lost its session");
 	bk_shard_fini(&shard);
 	bk_hub_list_free(hubs);
 	return (status == BK_ENONODE ? BK_OK : status);
@@ -238,10 +238,10 @@ check_sessions(const struct bk_tree *t, struct bk_admitted l,
 	enum bk_status status =
 	    bk_gate_owners_each(t->meta, t->root, find_revoked, &l);
 
-	return (status == BK_EEXIST ?
-		add_missing(missing,
-		    "a gate that has yet to end the key's sessions") :
-		status);
+	if (status != BK_EEXIST)
+		return (status);
+	add_missing(missing, "a gate that has yet to end the key's sessions");
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -263,7 +263,7 @@ find_missing(const struct bk_tree *t, const struct bk_admitted *l,
 		(void)snprintf(name, sizeof(name), "bookie %s",
 		    bookies.children[i]);
 		if (!bk_is_among(name, daemons.children, daemons.nchildren))
-			status = add_missing(missing, name);
+			add_missing(missing, name);
 	}
 	if (status == BK_OK && also_absent)
 		status = check_lost_hub(t, missing);

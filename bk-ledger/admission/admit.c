@@ -1,4 +1,5 @@
-/* admit.c - "bk-ledger admit": admits a machine's key, sets its rights, or lists the machines. */
+/* admit.c - "bk-ledger admit": admits a machine's key, sets its rights, or lists the
+ * machines. */
 #include "bk-ledger/admission/admission.h"
 #include "bk-ledger/admission/owned_logs.h"
 #include "bk-ledger/common/command.h"
@@ -6,6 +7,7 @@
 
 #include "base/log/log.h"
 #include "base/text/text.h"
+#include "base/xalloc.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
 
@@ -183,7 +185,8 @@ edit(void *arg, struct bk_admitted *l)
 	if (!opt.only_rights && bk_admitted_find(l, r->key) == NULL &&
 	    (status = bk_admitted_add(l, r->name, r->key, r->rights)) != BK_OK)
 		return (status);
-	return (bk_admitted_set_rights(l, r->name, r->rights, is_granted));
+	xcheck(bk_admitted_set_rights(l, r->name, r->rights, is_granted));
+	return (BK_OK);
 }
 
 static int

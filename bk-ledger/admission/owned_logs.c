@@ -1,7 +1,9 @@
-/* owned_logs.c - lists the existing logs of a new name, and finds their other claimants. */
+/* owned_logs.c - lists the existing logs of a new name, and finds their other
+ * claimants. */
 #include "bk-ledger/admission/owned_logs.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
 #include "meta/bookie/registry.h"
@@ -10,12 +12,13 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Append the host of "HOST", "HOST:PORT" or "HOST TEXT" to a list of NUL-terminated names. */
+/* Append the host of "HOST", "HOST:PORT" or "HOST TEXT" to a list of NUL-terminated
+ * names. */
 static int
 add_host(struct bk_buf *hosts, const char *text)
 {
-	return (bk_buf_printf(hosts, "%.*s%c", (int)strcspn(text, ":, "), text,
-	    '\0'));
+	xbuf_printf(hosts, "%.*s%c", (int)strcspn(text, ":, "), text, '\0');
+	return (0);
 }
 
 static int
@@ -23,15 +26,14 @@ add_cluster_hosts(struct bk_buf *hosts)
 {
 	struct bk_cluster_uri uri;
 	const char *why;
-	int result = 0;
 
 	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) == -1)
 		return (-1);
 	for (char *rest = uri.kind == BK_CLUSTER_LOCAL ? NULL : uri.hosts;
 	     rest != NULL;)
-		result |= add_host(hosts, strsep(&rest, ","));
+		add_host(hosts, strsep(&rest, ","));
 	bk_cluster_uri_fini(&uri);
-	return (result);
+	return (0);
 }
 
 /* No node lists the servers, so collect the names of this machine, the gates, the bookies
@@ -50,11 +52,12 @@ list_servers(const struct bk_tree *t, struct bk_buf *hosts)
 	(void)gethostname(own, sizeof(own) - 1);
 	result = add_host(hosts, own) | add_cluster_hosts(hosts);
 	for (size_t i = 0; i < bookies.nchildren; i++)
-		result |= add_host(hosts, bookies.children[i]);
+		add_host(hosts, bookies.children[i]);
 	for (size_t i = 0; i < daemons.nchildren; i++) {
 		const char *id = strchr(daemons.children[i], ' ');
 
-		result |= id != NULL ? add_host(hosts, id + 1) : 0;
+		if (id != NULL)
+			add_host(hosts, id + 1);
 	}
 	bk_node_fini(&bookies);
 	bk_node_fini(&daemons);

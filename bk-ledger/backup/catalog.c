@@ -4,6 +4,7 @@
 #include "bk-ledger/backup/owner.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "client/ledger/parked.h"
 #include "meta/chain/index_nodes.h"
@@ -72,7 +73,8 @@ omit_if_invalid(struct catalog_item *item, enum bk_status status)
 	return (BK_OK);
 }
 
-/* Read a ledger's metadata, retrying during a short outage. Set ITEM_DELETED if it is missing. */
+/* Read a ledger's metadata, retrying during a short outage. Set ITEM_DELETED if it is
+ * missing. */
 static enum bk_status
 read_meta(struct catalog *c, struct catalog_item *item,
     struct bk_ledger_meta *m)
@@ -100,8 +102,7 @@ catalog_load(struct catalog *c, int64_t id)
 	enum bk_status status;
 
 	if (item == NULL) {
-		if ((item = calloc(1, sizeof(*item))) == NULL)
-			return (BK_ENOMEM);
+		item = xcalloc(1, sizeof(*item));
 		item->id = id;
 		HASH_ADD(hh, c->items, id, sizeof(id), item);
 	}
@@ -214,7 +215,7 @@ has_file(struct catalog *c, struct catalog_item *item,
 }
 
 /* Prepare the GAP_RECORD of a ledger whose copy lacks entries. */
-static enum bk_status
+static void
 note_gaps(struct catalog_item *item, const struct bk_ledger_meta *m,
     const struct ledger_fetch *job)
 {
@@ -222,25 +223,22 @@ note_gaps(struct catalog_item *item, const struct bk_ledger_meta *m,
 	struct bk_buf *text = &item->gap;
 	char owner[OWNER_SIZE], key[OWNER_SIZE + 40];
 	bool has_owner = ledger_owner_describe(m, owner);
-	int rc = 0;
 
 	(void)snprintf(key, sizeof(key), "ledger %" PRId64 "%s%s", item->id,
 	    has_owner ? " of " : "", has_owner ? owner : "");
 	for (size_t i = 0; i < MIN(n, NAMED_GAPS_MAX); i++)
-		rc |= bk_buf_printf(text, "%s%" PRId64 "-%" PRId64,
+		xbuf_printf(text, "%s%" PRId64 "-%" PRId64,
 		    i == 0 ? "entries " : ", ", bk_runs_at(&job->gaps, i).first,
 		    bk_runs_at(&job->gaps, i).last);
 	if (n > NAMED_GAPS_MAX)
-		rc |= bk_buf_printf(text, " and %zu more range(s)",
-		    n - NAMED_GAPS_MAX);
+		xbuf_printf(text, " and %zu more range(s)", n - NAMED_GAPS_MAX);
 	if (n > 0)
-		rc |= bk_buf_printf(text, " were missing or damaged");
+		xbuf_printf(text, " were missing or damaged");
 	if (job->end.is_uncertain)
-		rc |= bk_buf_printf(text,
+		xbuf_printf(text,
 		    "%sits bookies may have lost entries from %" PRId64 " on",
 		    n > 0 ? ", and " : "", m->last_entry + 1);
-	item->gap_key = strdup(key);
-	return (rc == 0 && item->gap_key != NULL ? BK_OK : BK_ENOMEM);
+	item->gap_key = xstrdup(key);
 }
 
 /* Give a fetched file its name. An open or incomplete ledger that has not changed keeps the
@@ -285,7 +283,7 @@ fetch(struct catalog *c, struct catalog_item *item, struct bk_ledger_meta *m,
 	if (status == BK_OK && job.has_moved && may_retry)
 		status = BK_EVERSION;
 	if (status == BK_OK && (job.gaps.set.n > 0 || job.end.is_uncertain))
-		status = note_gaps(item, m, &job);
+		note_gaps(item, m, &job);
 	if (status == BK_OK)
 		status = keep_file(c, item, m, &out);
 	batch_output_close(&out);
@@ -327,11 +325,11 @@ catalog_copy(struct catalog *c, struct catalog_item *item)
 	return (status);
 }
 
-enum bk_status
+void
 catalog_put(struct catalog *c, struct catalog_item *item)
 {
 	if (item->state != ITEM_COPIED)
-		return (BK_OK);
+		return;
 	item->state = ITEM_IN_MANIFEST;
 	manifest_put(&c->manifest,
 	    &(struct manifest_record){"ledger", item->path, item->stamp,
@@ -340,7 +338,7 @@ catalog_put(struct catalog *c, struct catalog_item *item)
 		manifest_put_gap(&c->manifest, item->gap_key,
 		    bk_buf_content(&item->gap));
 	bk_buf_fini(&item->meta);
-	return (file_inventory_add(&c->inventory, item->path, item->stamp));
+	file_inventory_add(&c->inventory, item->path, item->stamp);
 }
 
 enum bk_status

@@ -12,12 +12,14 @@
 #include "bk-ledger/backup/ledger_fetch.h"
 #include "bk-ledger/backup/manifest.h"
 
+#include "base/xalloc.h"
 #include "connect/runtime.h"
 #include "tool/progress.h"
 
 #include <uthash.h>
 
-/* The number of ledgers that are copied at once. Each holds a few of its entries in memory. */
+/* The number of ledgers that are copied at once. Each holds a few of its entries in
+ * memory. */
 #define COPY_WIDTH 3
 
 struct catalog_item {
@@ -68,8 +70,9 @@ enum bk_status catalog_measure(struct catalog *c, struct catalog_item *item);
 /* Make sure that the directory has the ledger's entries up to that end. */
 enum bk_status catalog_copy(struct catalog *c, struct catalog_item *item);
 /* Add a copied ledger to the manifest. */
-enum bk_status catalog_put(struct catalog *c, struct catalog_item *item);
-/* Report the failure of a step, unless it is BK_ENOLEDGER. Return the status to pass on. */
+void catalog_put(struct catalog *c, struct catalog_item *item);
+/* Report the failure of a step, unless it is BK_ENOLEDGER. Return the status to pass
+ * on. */
 enum bk_status catalog_report(struct catalog *c, int64_t id,
     enum bk_status status);
 /* After a failure, unpin all ledgers. With `removes_files`, also delete the files that no

@@ -1,6 +1,7 @@
 /* holdings.c - reads the entries that each bookie of a ledger lists. */
 #include "bk-ledger/backup/holdings.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/repair/check/held_entries.h"
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
@@ -56,25 +57,25 @@ fetch_list(struct holder *b)
 	b->is_certain = held.is_listed && !bk_lost_is_damage(held.list_status);
 	if (b->failure != BK_OK || b->has_list)
 		return;
-	if (!is_unavailable(held.list_status))
-		b->failure = h->last >= 0 &&
-			bk_runs_add(&b->candidates, 0, h->last) != 0 ?
-		    BK_ENOMEM :
-		    BK_OK;
-	else if (lacks_cookie(h->c->tree, b->id))
+	if (!is_unavailable(held.list_status)) {
+		if (h->last >= 0)
+			xcheck(bk_runs_add(&b->candidates, 0, h->last));
+		b->failure = BK_OK;
+	} else if (lacks_cookie(h->c->tree, b->id))
 		b->has_list = true;
 	else
 		b->failure = held.list_status;
 }
 
-/* Return the bookie with its list, or NULL if out of memory. */
+/* Return the bookie with its list. */
 static struct holder *
 find_holder(struct holdings *h, const char *id)
 {
 	struct holder *b;
 
 	HASH_FIND(hh, h->holders, id, (unsigned)strlen(id), b);
-	if (b == NULL && (b = malloc(sizeof(*b))) != NULL) {
+	if (b == NULL) {
+		b = xmalloc(sizeof(*b));
 		*b = (struct holder){.holdings = h, .id = id};
 		HASH_ADD_KEYPTR(hh, h->holders, id, (unsigned)strlen(id), b);
 		fetch_list(b);
@@ -120,8 +121,8 @@ read_replica(struct holder *b, int64_t entry_id,
 
 	if (b->failure != BK_OK || !bk_runs_contain(&b->candidates, entry_id))
 		return (b->failure);
-	if (b->scan == NULL && (b->scan = bk_scan_new(&config)) == NULL)
-		return (BK_ENOMEM);
+	if (b->scan == NULL)
+		b->scan = xnonnull(bk_scan_new(&config));
 	while ((r = bk_scan_get(b->scan, entry_id)) == NULL)
 		if ((status = bk_event_wait(h->c->env, &h->ready,
 			 BK_FOREVER)) != BK_OK)
@@ -181,9 +182,7 @@ search_fragment(struct holdings *h, const struct bk_fragment *fragment,
 	int64_t id = range.first - 1;
 
 	for (int p = 0; p < q->ensemble_size; p++)
-		if ((ensemble[p] = find_holder(h, fragment->bookies[p])) ==
-		    NULL)
-			return (BK_ENOMEM);
+		ensemble[p] = find_holder(h, fragment->bookies[p]);
 	while (status == BK_OK && *entry == NULL &&
 	    (id = first_candidate(q, ensemble, id + 1, range.last)) <=
 		range.last)
@@ -224,7 +223,7 @@ holdings_end(struct holdings *h, int64_t *last, bool *is_certain)
 		    find_holder(h, m->fragments[m->nfragments - 1].bookies[p]);
 		size_t n;
 
-		if (b == NULL || b->failure != BK_OK)
+		if (b->failure != BK_OK)
 			return (b == NULL ? BK_ENOMEM : b->failure);
 		if (b->has_list && (n = b->candidates.set.n) > 0)
 			*last = MAX(*last,

@@ -6,6 +6,7 @@
 
 #include "base/file/dir.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "meta/ledger/tree.h"
 
 #include <errno.h>
@@ -35,21 +36,19 @@ find(const struct file_inventory *inv, const char *path)
 	return (f);
 }
 
-enum bk_status
+void
 file_inventory_add(struct file_inventory *inv, const char *path, uint32_t stamp)
 {
 	struct needed_file *f = find(inv, path);
 	size_t len = strlen(path);
 
 	if (f == NULL) {
-		if ((f = calloc(1, sizeof(*f) + len + 1)) == NULL)
-			return (BK_ENOMEM);
+		f = xcalloc(1, sizeof(*f) + len + 1);
 		memcpy(f->path, path, len + 1);
 		HASH_ADD_KEYPTR(hh, inv->files, f->path, (unsigned)len, f);
 	}
 	f->manifest = inv->current;
 	f->stamp = stamp;
-	return (BK_OK);
 }
 
 uint32_t
@@ -72,9 +71,9 @@ note_record(void *arg, const struct manifest_record *r)
 		    "the directory has the backups of another cluster; a new or restored cluster needs a new directory"));
 	if (manifest_is(r, KEEP_RECORD))
 		inv->recorded_keep = MAX(bk_digits_parse(r->data), 0);
-	return (manifest_is(r, "ledger") ?
-		file_inventory_add(inv, r->key, r->stamp) :
-		BK_OK);
+	if (manifest_is(r, "ledger"))
+		file_inventory_add(inv, r->key, r->stamp);
+	return (BK_OK);
 }
 
 enum bk_status

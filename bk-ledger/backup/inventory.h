@@ -35,9 +35,10 @@ enum bk_status file_inventory_read(struct file_inventory *inv);
 uint32_t file_inventory_stamp(const struct file_inventory *inv,
     const char *path);
 /* Record that the new backup needs a file. */
-enum bk_status file_inventory_add(struct file_inventory *inv, const char *path,
+void file_inventory_add(struct file_inventory *inv, const char *path,
     uint32_t stamp);
-/* Exempt the manifest with this index and its files from pruning, while inv->spares is set. */
+/* Exempt the manifest with this index and its files from pruning, while inv->spares is
+ * set. */
 enum bk_status file_inventory_spare(struct file_inventory *inv, size_t index);
 /* Delete the `count` oldest manifests, and then the files that no other backup needs. A
  * file is also kept if keep(arg, path) is true; `keep` may be NULL. */

@@ -1,6 +1,7 @@
 /* ledger_fetch.c - finds the end of an open ledger, and copies entries past any gaps. */
 #include "bk-ledger/backup/ledger_fetch.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/backup/holdings.h"
 
 #include "client/core/lac.h"
@@ -45,8 +46,7 @@ ledger_fetch_end(struct bk_client *c, int64_t id,
 
 	if (status != BK_OK)
 		return (status);
-	if ((query = bk_lac_query_new(&config)) == NULL)
-		return (BK_ENOMEM);
+	query = xnonnull(bk_lac_query_new(&config));
 	status = bk_lac_query_wait(query, &found);
 	bk_lac_query_free(query);
 	if (may_be_gap(status))
@@ -122,27 +122,25 @@ on_entry(void *arg, const struct bk_read_entry *entry)
 	return (f->out->status == BK_OK);
 }
 
-/* Record the entries from `first` to `last` as gaps, except those that are lost already. */
-static enum bk_status
+/* Record the entries from `first` to `last` as gaps, except those that are lost
+ * already. */
+static void
 add_gap(struct fetch *f, int64_t first, int64_t last)
 {
 	while ((first = bk_runs_skip(&f->lost, first)) <= last) {
 		int64_t lost = bk_runs_next(&f->lost, first);
 
 		f->written = lost >= 0 ? MIN(lost - 1, last) : last;
-		if (bk_runs_add(&f->job->gaps, first, f->written) != 0)
-			return (BK_ENOMEM);
+		xcheck(bk_runs_add(&f->job->gaps, first, f->written));
 		first = f->written + 1;
 	}
-	return (BK_OK);
 }
 
 /* The reader has just read the metadata again, so its copy is the newest. */
 static enum bk_status
 begin_search(struct fetch *f)
 {
-	if (bk_ledger_meta_copy(&f->searched, bk_reader_meta(f->reader)) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(&f->searched, bk_reader_meta(f->reader)));
 	f->held = (struct holdings){f->job->c, f->job->id, &f->searched,
 	    &f->searched_keys, .last = f->job->end.stored};
 	return (bk_ledger_keys_derive(&f->searched, NULL, &f->searched_keys));
@@ -158,7 +156,7 @@ cross_gap(struct fetch *f, int64_t first)
 	if (status == BK_OK && f->job->gaps.set.n < GAPS_MAX)
 		status = holdings_next(&f->held, first, &e);
 	if (status == BK_OK)
-		status = add_gap(f, first,
+		add_gap(f, first,
 		    e != NULL ? e->header.entry_id - 1 : f->job->end.stored);
 	if (status == BK_OK && e != NULL &&
 	    !bk_runs_contain(&f->lost, e->header.entry_id))
@@ -242,11 +240,11 @@ ledger_fetch_entries(struct ledger_fetch *job, struct bk_ledger_meta *m,
 	enum bk_status status = bk_ledger_keys_derive(m, NULL, &f.keys);
 	int64_t first;
 
-	if (status == BK_OK)
-		status = bk_lost_read(m, &f.lost) == 0 ?
-		    bk_reader_open_saved(job->c, job->id, m, job->end.confirmed,
-			&f.reader) :
-		    BK_ENOMEM;
+	if (status == BK_OK) {
+		xcheck(bk_lost_read(m, &f.lost));
+		status = bk_reader_open_saved(job->c, job->id, m,
+		    job->end.confirmed, &f.reader);
+	}
 	while (status == BK_OK && !f.has_ended &&
 	    (first = bk_runs_skip(&f.lost, f.written + 1)) <= job->end.stored)
 		status = fetch_from(&f, first);

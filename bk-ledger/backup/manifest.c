@@ -1,7 +1,7 @@
 /* manifest.c - stores the records of a manifest as the entries of a batch file. */
 #include "bk-ledger/backup/manifest.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 
@@ -53,9 +53,8 @@ manifest_list_add(void *list, const struct manifest_record *r)
 	struct manifest_list *l = list;
 	struct manifest_record *copy;
 
-	if (BK_ARRAY_GROW(l->records, l->n) != 0 ||
-	    (copy = calloc(1, sizeof(*copy) + encoded_size(r))) == NULL)
-		return (BK_ENOMEM);
+	XARRAY_GROW(l->records, l->n);
+	copy = xcalloc(1, sizeof(*copy) + encoded_size(r));
 	(void)decode(encode(r, (uint8_t *)(copy + 1)), copy);
 	l->records[l->n++] = copy;
 	return (BK_OK);
@@ -76,12 +75,8 @@ manifest_put(struct manifest_output *out, const struct manifest_record *r)
 	struct bk_batch_entry e = {.header = {.entry_id = out->nrecords++,
 				       .lac = -1},
 	    .digest = BK_BATCH_OPAQUE};
-	uint8_t *bytes = malloc(encoded_size(r));
+	uint8_t *bytes = xmalloc(encoded_size(r));
 
-	if (bytes == NULL) {
-		out->file.status = BK_ENOMEM;
-		return;
-	}
 	e.payload = encode(r, bytes);
 	batch_output_entry(&out->file, &e);
 	free(bytes);

@@ -1,7 +1,7 @@
 /* owner.c - reads the nodes of a named log or a hub shard for a backup. */
 #include "bk-ledger/backup/owner.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "meta/chain/chain.h"
 #include "meta/hub/hub_tree.h"
 
@@ -9,13 +9,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-static enum bk_status
+static void
 add_ledger(struct ledger_owner *o, int64_t id)
 {
-	if (BK_ARRAY_GROW(o->ledgers, o->nledgers) != 0)
-		return (BK_ENOMEM);
+	XARRAY_GROW(o->ledgers, o->nledgers);
 	o->ledgers[o->nledgers++] = id;
-	return (BK_OK);
 }
 
 /* Add a node, and free `data`. `encoded` is the result of the call that filled it. */
@@ -46,7 +44,7 @@ read_shard(struct ledger_owner *o, const struct bk_tree *t)
 		return (BK_EBADMETA);
 	status = bk_shard_read(t, (uint32_t)number, &shard, NULL);
 	for (size_t i = 0; status == BK_OK && i < shard.nledgers; i++)
-		status = add_ledger(o, shard.ledgers[i].ledger_id);
+		add_ledger(o, shard.ledgers[i].ledger_id);
 	shard.owner[0] = '\0';
 	if (status == BK_OK)
 		status = add_node(o, "shard", o->name, &data,
@@ -68,8 +66,9 @@ add_page(struct ledger_owner *o, const struct bk_chain *chain, uint64_t index,
 			page->ledgers[i] = -1;
 		else if (page->ledgers[i] == -1)
 			status = BK_EVERSION;
-		else
-			status = add_ledger(o, page->ledgers[i]);
+		else {
+			add_ledger(o, page->ledgers[i]);
+		}
 	if (status != BK_OK)
 		return (status);
 	(void)snprintf(key, sizeof(key), "%" PRId64 "/%" PRIu64, chain->id,

@@ -10,6 +10,7 @@
 #include "bk-ledger/common/connection.h"
 #include "bk-ledger/common/rights.h"
 
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "meta/ledger/tree.h"
 
@@ -51,7 +52,8 @@ verify_older(struct restore *r)
 	return (status);
 }
 
-/* Verify what the options select, and refuse an incomplete backup without --lose-entries. */
+/* Verify what the options select, and refuse an incomplete backup without
+ * --lose-entries. */
 static enum bk_status
 verify_selected(struct restore *r)
 {
@@ -133,7 +135,7 @@ restore(struct restore *r)
 	rights_for_cluster(r->s, BK_INTENT_ADMINISTER);
 	rights_for_cluster(r->s, BK_INTENT_WRITE);
 	r->progress.n = r->progress.bytes = 0;
-	progress = bk_progress_new(r->s->loop, &work);
+	progress = xnonnull(bk_progress_new(r->s->loop, &work));
 	status = fill_cluster(r);
 	bk_progress_free(progress);
 	return (status);

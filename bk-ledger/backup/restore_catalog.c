@@ -8,8 +8,8 @@
 #include "bk-ledger/backup/ledger_file.h"
 #include "bk-ledger/common/ledger.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "meta/hub/hub_tree.h"
 
 #include <inttypes.h>
@@ -17,7 +17,8 @@
 #include <sys/stat.h>
 #include <sysexits.h>
 
-/* A restore needs up to this much room in a ledger's node for a new ensemble and its marks. */
+/* A restore needs up to this much room in a ledger's node for a new ensemble and its
+ * marks. */
 #define NODE_RESERVE (32 * 1024)
 
 /* Return BK_EBADMETA unless the metadata still fits into a node after a restore. */
@@ -70,8 +71,7 @@ list_ledgers(struct restore *r)
 		if ((status = read_ledger(&l)) != BK_OK)
 			return (status);
 		r->is_complete &= !l.is_invalid;
-		if (BK_ARRAY_GROW(r->ledgers, r->nledgers) != 0)
-			return (BK_ENOMEM);
+		XARRAY_GROW(r->ledgers, r->nledgers);
 		if (l.has_entries &&
 		    fstatat(r->dir.fd, record->key, &st, 0) == 0)
 			l.file_size = (uint64_t)st.st_size;
@@ -205,7 +205,8 @@ restore_check_catalog(const struct directory *dir, const char *path,
 	return (status);
 }
 
-/* A backup that is damaged is passed over, but one that merely cannot be read now is not. */
+/* A backup that is damaged is passed over, but one that merely cannot be read now is
+ * not. */
 enum bk_status
 restore_find_complete(const struct directory *dir, size_t *index)
 {

@@ -1,10 +1,11 @@
-/* restore_damage.c - reports what the damage or the gaps of a backup cost, and what can help. */
+/* restore_damage.c - reports what the damage or the gaps of a backup cost, and what
+ * can help. */
 #include "bk-ledger/backup/restore_impl.h"
 
 #include "bk-ledger/backup/owner.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -55,10 +56,8 @@ restore_report_losses(const struct restore *r, const char *outcome)
 			continue;
 		has_loss = true;
 		describe_owner(&r->ledgers[i], loss.owner);
-		if (BK_ARRAY_GROW(losses, n) == 0)
-			losses[n++] = loss;
-		else
-			report(r, &loss, outcome);
+		XARRAY_GROW(losses, n);
+		losses[n++] = loss;
 	}
 	if (n > 0)
 		qsort(losses, n, sizeof(*losses), compare_owners);

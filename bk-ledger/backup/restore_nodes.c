@@ -8,6 +8,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "client/clock/clock_codec.h"
 #include "meta/underrep/underrep.h"
 
@@ -27,9 +28,8 @@ restore_clock_history(struct restore *r, const char *path, struct bk_bytes data)
 	if (h.nwitnesses > 0 &&
 	    h.witnesses[h.nwitnesses - 1].store_ms <= bk_wall_ms())
 		h.nwitnesses = 0;
-	status = bk_clock_history_encode(&h, &text) == 0 ?
-	    restore_put(r, path, bk_buf_content(&text)) :
-	    BK_ENOMEM;
+	xcheck(bk_clock_history_encode(&h, &text));
+	status = restore_put(r, path, bk_buf_content(&text));
 	bk_buf_fini(&text);
 	return (status);
 }

@@ -1,6 +1,8 @@
-/* restore_target.c - checks that nothing uses the cluster into which a backup is restored. */
+/* restore_target.c - checks that nothing uses the cluster into which a backup is
+ * restored. */
 #include "bk-ledger/backup/restore_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/common/ledger.h"
 
 #include "client/ledger/writer/id_probe.h"
@@ -115,7 +117,7 @@ probe_ledger(void *arg, size_t i)
 static enum bk_status
 refuse_remains(struct restore *r, const char *bookie)
 {
-	struct remains_search search = {r, strdup(bookie)};
+	struct remains_search search = {r, xstrdup(bookie)};
 	enum bk_status status;
 
 	if (search.bookie == NULL)

@@ -16,6 +16,7 @@
 #include "bk-ledger/backup/owner.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/store/undecodable.h"
 
@@ -24,7 +25,8 @@
 #include <sysexits.h>
 
 #define ROUNDS 5
-/* The maximum number of attempts at a snapshot. An attempt fails if a ledger is deleted. */
+/* The maximum number of attempts at a snapshot. An attempt fails if a ledger is
+ * deleted. */
 #define READ_TRIES 50
 #define SNAPSHOT_WIDTH 64
 #define LOAD_WIDTH 8
@@ -172,11 +174,10 @@ copy_snapshot(void *arg, size_t index)
 	return (status);
 }
 
-static enum bk_status
+static void
 put_owner(struct catalog *c, const struct snapshot *s)
 {
 	const struct ledger_owner *o = &s->owner;
-	enum bk_status status = BK_OK;
 	char what[OWNER_SIZE];
 
 	if (s->fault != BK_OK) {
@@ -187,7 +188,7 @@ put_owner(struct catalog *c, const struct snapshot *s)
 	}
 	for (size_t i = 0; i < o->nodes.n; i++)
 		manifest_put(&c->manifest, o->nodes.records[i]);
-	for (size_t i = 0; status == BK_OK && i < o->nledgers; i++) {
+	for (size_t i = 0; i < o->nledgers; i++) {
 		struct catalog_item *item = catalog_find(c, o->ledgers[i]);
 
 		if (item->state == ITEM_DELETED)
@@ -195,9 +196,8 @@ put_owner(struct catalog *c, const struct snapshot *s)
 			    "%s %s lists ledger %" PRId64
 			    ", which was deleted; the backup has the same gap",
 			    kind_of(o), o->name, item->id);
-		status = catalog_put(c, item);
+		catalog_put(c, item);
 	}
-	return (status);
 }
 
 static enum bk_status
@@ -227,7 +227,7 @@ static enum bk_status
 save_group(struct catalog *c, const char *const *names, size_t n,
     bool are_shards)
 {
-	struct group g = {c, calloc(n + 1, sizeof(struct snapshot)), n, false};
+	struct group g = {c, xcalloc(n + 1, sizeof(struct snapshot)), n, false};
 	enum bk_status status;
 
 	if (g.snapshots == NULL)
@@ -238,7 +238,7 @@ save_group(struct catalog *c, const char *const *names, size_t n,
 	status = run_rounds(&g);
 	for (size_t i = 0; i < n; i++) {
 		if (status == BK_OK)
-			status = put_owner(c, &g.snapshots[i]);
+			put_owner(c, &g.snapshots[i]);
 		ledger_owner_fini(&g.snapshots[i].owner);
 	}
 	free(g.snapshots);

@@ -1,6 +1,7 @@
 /* upload.c - stores the batches of a file on an ensemble. */
 #include "bk-ledger/backup/upload.h"
 
+#include "base/xalloc.h"
 #include "client/core/add/batch_add.h"
 #include "client/core/aimd.h"
 #include "client/core/credentials.h"
@@ -100,8 +101,10 @@ fill_request(struct upload *u, int position, struct upload_add *a)
 	    bk_quorum_first_on(q, position, in->header.first, in->header.last);
 	if (a->request.entry_id == -1)
 		return (0);
-	if (q->ensemble_size == q->write_quorum && in->header.count > 1)
-		return (bk_buf_put(&a->body, in->batch.data, in->batch.len));
+	if (q->ensemble_size == q->write_quorum && in->header.count > 1) {
+		xbuf_put(&a->body, in->batch.data, in->batch.len);
+		return (0);
+	}
 	if (!batch_input_decode(in))
 		return (-1);
 	while ((e = bk_batch_next(&in->entries)) != NULL) {
@@ -116,7 +119,8 @@ fill_request(struct upload *u, int position, struct upload_add *a)
 		    bk_batch_add(&u->builder, e) != 0)
 			return (-1);
 	}
-	return (bk_batch_finish(&u->builder, &in->zstd, &a->body));
+	xcheck(bk_batch_finish(&u->builder, &in->zstd, &a->body));
+	return (0);
 }
 
 static enum bk_status
@@ -133,8 +137,7 @@ send_to(struct upload *u, int position)
 		status = await_oldest(u);
 	if (status != BK_OK)
 		return (status);
-	if ((a = malloc(sizeof(*a))) == NULL)
-		return (BK_ENOMEM);
+	a = xmalloc(sizeof(*a));
 	*a = (struct upload_add){.c = u->c,
 	    .bookie = u->bookies[position],
 	    .peer = peer,

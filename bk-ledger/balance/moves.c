@@ -12,6 +12,7 @@
 #include "bk-ledger/repair/copy/ledger_move.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "env/fiber.h"
 #include "tool/progress.h"
@@ -224,7 +225,7 @@ run_moves(struct runner *r)
 		r->next[i] = r->first[plan->moves[i].ledger];
 		r->first[plan->moves[i].ledger] = i;
 	}
-	progress = bk_progress_new(r->runtime->loop, &work);
+	progress = xnonnull(bk_progress_new(r->runtime->loop, &work));
 	status =
 	    bk_fiber_each(r->runtime->env, plan->nmoves, JOBS, move_ledger, r);
 	r->is_second_pass = true;
@@ -246,12 +247,12 @@ balance_make_moves(struct bk_runtime *s, const struct balance_survey *v,
 	    .plan = plan,
 	    .outcome = outcome,
 	    .rate = rate,
-	    .first = calloc(v->model.nledgers + 1, sizeof(size_t)),
-	    .next = calloc(plan->nmoves + 1, sizeof(size_t)),
-	    .is_postponed = calloc(plan->nmoves + 1, sizeof(bool)),
-	    .versions = calloc(v->model.nledgers + 1, sizeof(int32_t)),
+	    .first = xcalloc(v->model.nledgers + 1, sizeof(size_t)),
+	    .next = xcalloc(plan->nmoves + 1, sizeof(size_t)),
+	    .is_postponed = xcalloc(plan->nmoves + 1, sizeof(bool)),
+	    .versions = xcalloc(v->model.nledgers + 1, sizeof(int32_t)),
 	    .delays = delays_new(&s->client, report_slow),
-	    .has_failed = calloc(v->model.nbookies + 1, sizeof(bool)),
+	    .has_failed = xcalloc(v->model.nbookies + 1, sizeof(bool)),
 	    .ended = {.total = plan->nmoves,
 		.all_bytes = (uint64_t)plan->bytes},
 	};

@@ -9,7 +9,7 @@
  */
 #include "bk-ledger/balance/plan.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -248,16 +248,15 @@ find_target(const struct planner *p, const struct stage *stage,
 
 /* The functions below build the plan. */
 
-static int
+static void
 add_move(struct planner *p, struct balance_replica *r, size_t to)
 {
 	struct balance_model *m = p->m;
 	struct balance_ledger *l = &m->ledgers[r->ledger];
 	struct balance_plan *plan = p->plan;
 
-	if (BK_ARRAY_GROW(plan->moves, plan->nmoves) != 0 ||
-	    BK_ARRAY_GROW(p->earlier_move, plan->nmoves) != 0)
-		return (-1);
+	XARRAY_GROW(plan->moves, plan->nmoves);
+	XARRAY_GROW(p->earlier_move, plan->nmoves);
 	p->earlier_move[plan->nmoves] = p->latest_move[r->ledger];
 	p->latest_move[r->ledger] = plan->nmoves;
 	plan->moves[plan->nmoves++] =
@@ -272,7 +271,6 @@ add_move(struct planner *p, struct balance_replica *r, size_t to)
 	disk_of(m, to)->used += r->bytes;
 	disk_of(m, to)->room -= r->bytes;
 	r->bookie = to;
-	return (0);
 }
 
 /* Take the next replica to offer off its list. Return NULL if none is left. */
@@ -294,7 +292,7 @@ next_offer(struct planner *p)
 	return (&p->m->replicas[r]);
 }
 
-static int
+static void
 run_pass(struct planner *p, const struct stage *stage)
 {
 	const struct balance_model *m = p->m;
@@ -311,13 +309,11 @@ run_pass(struct planner *p, const struct stage *stage)
 		p->first[d] = i;
 	}
 	while ((r = next_offer(p)) != NULL)
-		if ((to = find_target(p, stage, r)) != NONE &&
-		    add_move(p, r, to) != 0)
-			return (-1);
-	return (0);
+		if ((to = find_target(p, stage, r)) != NONE)
+			add_move(p, r, to);
 }
 
-static int
+static void
 run_stages(struct planner *p)
 {
 	size_t before;
@@ -325,10 +321,8 @@ run_stages(struct planner *p)
 	for (size_t i = 0; i < sizeof(stages) / sizeof(*stages); i++)
 		do {
 			before = p->plan->nmoves;
-			if (run_pass(p, &stages[i]) != 0)
-				return (-1);
+			run_pass(p, &stages[i]);
 		} while (p->plan->nmoves > before);
-	return (0);
 }
 
 static bool
@@ -396,7 +390,7 @@ by_size(const void *a, const void *b)
 	return ((x->bookie > y->bookie) - (x->bookie < y->bookie));
 }
 
-static int
+static void
 make_plan(struct planner *p)
 {
 	struct balance_model *m = p->m;
@@ -411,17 +405,15 @@ make_plan(struct planner *p)
 	plan->before = plan->after = find_range(m);
 	plan->obstacle = find_obstacle(p, &plan->before);
 	if (plan->obstacle < BALANCE_NO_DATA || !is_triggered(p))
-		return (0);
-	if (run_stages(p) != 0)
-		return (-1);
+		return;
+	run_stages(p);
 	if (!is_worthwhile(p)) {
 		plan->nmoves = 0;
 		plan->bytes = 0;
-		return (0);
+		return;
 	}
 	plan->after = find_range(m);
 	plan->obstacle = find_obstacle(p, &plan->after);
-	return (0);
 }
 
 int
@@ -431,17 +423,19 @@ balance_plan_make(struct balance_model *m, struct balance_plan *plan)
 	    .m = m,
 	    .plan = plan,
 	    .mean = find_mean(m),
-	    .first = calloc(m->ndisks + 1, sizeof(size_t)),
-	    .next = calloc(m->nreplicas + 1, sizeof(size_t)),
-	    .latest_move = calloc(m->nledgers + 1, sizeof(size_t)),
-	    .used_before = calloc(m->ndisks + 1, sizeof(int64_t)),
+	    .first = xcalloc(m->ndisks + 1, sizeof(size_t)),
+	    .next = xcalloc(m->nreplicas + 1, sizeof(size_t)),
+	    .latest_move = xcalloc(m->nledgers + 1, sizeof(size_t)),
+	    .used_before = xcalloc(m->ndisks + 1, sizeof(int64_t)),
 	};
 	int result = -1;
 
 	*plan = (struct balance_plan){0};
 	if (p.first != NULL && p.next != NULL && p.latest_move != NULL &&
-	    p.used_before != NULL)
-		result = make_plan(&p);
+	    p.used_before != NULL) {
+		make_plan(&p);
+		result = 0;
+	}
 	free(p.first);
 	free(p.next);
 	free(p.latest_move);

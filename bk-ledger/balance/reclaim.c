@@ -10,6 +10,7 @@
 #include "bk-ledger/common/bookie/reply_fields.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/opt.h"
 #include "tool/progress.h"
 
@@ -56,7 +57,8 @@ balance_reclaim(struct bk_runtime *s, const struct balance_survey *v)
 	    .what = "bookies compacted",
 	    .look = bk_progress_copy,
 	    .arg = &now};
-	struct bk_progress *progress = bk_progress_new(s->loop, &work);
+	struct bk_progress *progress =
+	    xnonnull(bk_progress_new(s->loop, &work));
 	char reply[BK_ADMIN_CMD_TEXT_MAX + 1];
 	int result = EX_OK, code;
 

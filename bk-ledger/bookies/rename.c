@@ -16,6 +16,7 @@
 #include "bk-ledger/bookies/rename.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "meta/bookie/renamed.h"
 #include "meta/ledger/all_ledgers.h"
 
@@ -44,12 +45,12 @@ copy_cookie(struct renaming *r, struct bk_bytes cookie)
 	if (status != BK_OK)
 		return (status);
 	free(c.bookie_id);
-	c.bookie_id = strdup(r->new);
+	c.bookie_id = xstrdup(r->new);
 	bk_buf_init(&b);
 	status = BK_ENOMEM;
-	if (c.bookie_id != NULL && bk_cookie_encode(&c, &b) == 0)
-		status = bk_cookie_create(&r->runtime->tree, r->new,
-		    bk_buf_content(&b));
+	xcheck(bk_cookie_encode(&c, &b));
+	status =
+	    bk_cookie_create(&r->runtime->tree, r->new, bk_buf_content(&b));
 	bk_buf_fini(&b);
 	bk_cookie_fini(&c);
 	return (status);

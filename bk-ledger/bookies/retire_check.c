@@ -5,6 +5,7 @@
  */
 #include "bk-ledger/bookies/retire_check.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/common/bookie/admin_command.h"
 #include "bk-ledger/common/bookie/bookie_list.h"
 #include "bk-ledger/common/bookie/ensemble_need.h"
@@ -210,7 +211,7 @@ scan_ledgers(struct bk_runtime *s, struct scan *scan)
 		    "bookie"));
 	scan->newest = -1;
 	scan->progress.total = n;
-	progress = bk_progress_new(s->loop, &work);
+	progress = xnonnull(bk_progress_new(s->loop, &work));
 	status = bk_ledgers_visit(&s->tree, scan->ids, n, visit_ledger, scan);
 	bk_progress_free(progress);
 	return (status == BK_OK ?
@@ -391,11 +392,7 @@ retire_check(struct bk_runtime *s, const struct retire_check *c)
 	for (size_t i = 0; i < scan.bookies.n; i++)
 		scan.bookies.item[i].cannot_start |=
 		    c->severity == BK_LOG_ERROR;
-	scan.loads = calloc(scan.bookies.n + 1, sizeof(*scan.loads));
-	if (scan.loads == NULL) {
-		bookie_list_fini(&scan.bookies);
-		return (bk_runtime_fail(BK_ENOMEM, "bookie %s", c->bookie));
-	}
+	scan.loads = xcalloc(scan.bookies.n + 1, sizeof(*scan.loads));
 	code = scan_ledgers(s, &scan);
 	if (code == EX_OK)
 		code = check_ledgers(&scan, c);

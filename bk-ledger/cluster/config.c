@@ -6,6 +6,7 @@
 #include "bk-ledger/common/command.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/rows.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
@@ -213,12 +214,10 @@ put_builtin(struct rows *o, const struct bk_setting *s)
 {
 	char *dir = NULL, *text = NULL;
 
-	if (strcmp(s->name, "cluster") == 0 && (dir = bk_local_dir()) != NULL &&
-	    asprintf(&text, "local:%s/store", dir) == -1)
-		text = NULL;
-	if (strcmp(s->name, "memory") == 0 &&
-	    asprintf(&text, "%lldM", (long long)(default_memory() >> 20)) == -1)
-		text = NULL;
+	if (strcmp(s->name, "cluster") == 0 && (dir = bk_local_dir()) != NULL)
+		xasprintf(&text, "local:%s/store", dir);
+	if (strcmp(s->name, "memory") == 0)
+		xasprintf(&text, "%lldM", (long long)(default_memory() >> 20));
 	rows_text(o, 'v', text != NULL ? text : s->builtin);
 	free(text);
 	free(dir);

@@ -5,6 +5,7 @@
 #include "bk-ledger/cluster/store_session.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "connect/protection.h"
 #include "connect/runtime.h"
@@ -31,8 +32,8 @@ dedicate_apply(const struct bk_tree *tree, struct bk_bytes acl)
 	enum bk_status result = BK_OK;
 	struct bk_buf own = {0};
 
-	if (bk_acl_inherit(&own, acl, false) != 0 ||
-	    bk_acl_add(&own, BK_ACL_READ, "world", "anyone") != 0)
+	xcheck(bk_acl_inherit(&own, acl, false));
+	if (bk_acl_add(&own, BK_ACL_READ, "world", "anyone") != 0)
 		result = BK_ENOMEM;
 	for (const char *const *path = dedicate_nodes;
 	     *path != NULL && (result == BK_OK || result == BK_EACCESS);

@@ -16,6 +16,7 @@
 #include "bk-ledger/common/store_error.h"
 #include "bk-ledger/common/zookeeper_servers.h"
 
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "daemon/conn/inetd.h"
 #include "format/print/metrics.h"
@@ -267,9 +268,8 @@ gather(struct bk_runtime *s, struct bk_buf *out)
 		status = count_needed(s,
 		    c.ledgers > 0 ? ids[c.ledgers - 1] : -1, &c.needed);
 		free(ids);
-		if (status == BK_OK &&
-		    bk_metrics_text(put_metrics, &c, out) == -1)
-			status = BK_ENOMEM;
+		if (status == BK_OK)
+			xcheck(bk_metrics_text(put_metrics, &c, out));
 	}
 	zookeeper_servers_fini(&c.zookeeper);
 	shipper_list_fini(&c.shippers);

@@ -6,6 +6,7 @@
 #include "bk-ledger/common/restored.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "client/name/named_log.h"
 #include "config/opt/common.h"
@@ -228,9 +229,7 @@ read_bookies(struct move *m)
 
 	if (status != BK_OK)
 		return (status);
-	m->records = calloc(m->bookies.nchildren + 1, sizeof(*m->records));
-	if (m->records == NULL)
-		return (BK_ENOMEM);
+	m->records = xcalloc(m->bookies.nchildren + 1, sizeof(*m->records));
 	for (size_t i = 0; status == BK_OK && i < m->bookies.nchildren; i++)
 		status = read_bookie(&m->old->tree, m->bookies.children[i],
 		    &m->records[i]);
@@ -268,11 +267,10 @@ copy_history(const struct move *m, const char *id, struct bk_bytes history)
 	if (at == NULL || history.len - head < len || memcmp(at, old, len) != 0)
 		return (BK_OK);
 	bk_tree_path(&m->new->tree, path, BK_HISTORY_PATH, id);
-	if (bk_buf_put(&text, history.data, head) == 0 &&
-	    bk_buf_printf(&text, " %" PRId64 " ", m->new_ms) == 0 &&
-	    bk_buf_put(&text, at + len, history.len - head - len) == 0)
-		status =
-		    bk_tree_ensure(&m->new->tree, path, bk_buf_content(&text));
+	xbuf_put(&text, history.data, head);
+	xbuf_printf(&text, " %" PRId64 " ", m->new_ms);
+	xbuf_put(&text, at + len, history.len - head - len);
+	status = bk_tree_ensure(&m->new->tree, path, bk_buf_content(&text));
 	bk_buf_fini(&text);
 	return (status);
 }

@@ -16,6 +16,7 @@
 #include "bk-ledger/common/rights.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "connect/protection.h"
 #include "meta/ledger/tree.h"
@@ -191,9 +192,8 @@ copy_root_entries(struct protect *p, bool passwords)
 		if (is_reader && p->reader.rights != 0)
 			continue;
 		if (!bk_acl_has_scheme(e, "world") &&
-		    (is_digest && !is_reader) == passwords &&
-		    bk_buf_put(&p->acl, e, sizeof(*e)) != 0)
-			status = BK_ENOMEM;
+		    (is_digest && !is_reader) == passwords)
+			xbuf_put(&p->acl, e, sizeof(*e));
 	}
 	bk_node_fini(&root);
 	return (status);
@@ -229,12 +229,10 @@ protect_node(void *arg, const struct acl_node *node, struct bk_buf *acl)
 
 	if (!may_change(node) || strcmp(node->path, p->last) == 0)
 		return (BK_OK);
-	if (bk_acl_inherit(acl, bk_buf_content(&p->acl), has_creator) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_acl_inherit(acl, bk_buf_content(&p->acl), has_creator));
 	BK_ACL_EACH(e, node->acl) {
-		if (has_creator && (e->rights & BK_ACL_ADMIN) != 0 &&
-		    bk_buf_put(acl, e, sizeof(*e)) != 0)
-			return (BK_ENOMEM);
+		if (has_creator && (e->rights & BK_ACL_ADMIN) != 0)
+			xbuf_put(acl, e, sizeof(*e));
 	}
 	if (bk_acl_equal(node->acl, bk_buf_content(acl)))
 		bk_buf_consume(acl, bk_buf_len(acl));

@@ -13,6 +13,7 @@
 #include "bk-ledger/common/acl_walk.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "meta/ledger/tree.h"
 
 #include <sysexits.h>
@@ -43,9 +44,8 @@ change_node(void *arg, const struct acl_node *node, struct bk_buf *acl)
 	if (bk_acl_equal(node->acl, new_acl(r)))
 		return (BK_OK);
 	r->changed++;
-	return (bk_buf_put(acl, &r->password, sizeof(r->password)) == 0 ?
-		BK_OK :
-		BK_ENOMEM);
+	xbuf_put(acl, &r->password, sizeof(r->password));
+	return (BK_OK);
 }
 
 /* A parent changes before its children are listed, so no new node escapes the walk. */

@@ -1,6 +1,7 @@
 /* acl_walk.c - visits the cluster's nodes breadth first, many at a time. */
 #include "bk-ledger/common/acl_walk.h"
 
+#include "base/xalloc.h"
 #include "meta/store/node.h"
 
 #include <assert.h>
@@ -25,15 +26,13 @@ acl_tally_add(struct acl_tally *t, const struct acl_node *node)
 		(void)strlcpy(t->first, node->path, sizeof(t->first));
 }
 
-static enum bk_status
+static void
 enqueue(struct walk *w, const char *parent, const char *separator,
     const char *name)
 {
-	if (bk_buf_printf(&w->queue, "%s%s%s", parent, separator, name) != 0 ||
-	    bk_buf_put_u8(&w->queue, 0) != 0)
-		return (BK_ENOMEM);
+	xbuf_printf(&w->queue, "%s%s%s", parent, separator, name);
+	xbuf_put_u8(&w->queue, 0);
 	w->queued++;
-	return (BK_OK);
 }
 
 static enum bk_status
@@ -44,7 +43,7 @@ enqueue_children(struct walk *w, const char *path)
 	    bk_node_children(w->meta, path, BK_NO_WATCH, &node);
 
 	for (size_t i = 0; status == BK_OK && i < node.nchildren; i++)
-		status = enqueue(w, path, "/", node.children[i]);
+		enqueue(w, path, "/", node.children[i]);
 	bk_node_fini(&node);
 	return (status);
 }
@@ -90,10 +89,10 @@ acl_walk(const struct bk_tree *tree, int64_t deadline, acl_visit_fn *visit,
     void *arg)
 {
 	struct walk w = {.meta = tree->meta, .visit = visit, .arg = arg};
-	enum bk_status status = enqueue(&w, tree->root, "", "");
+	enum bk_status status = BK_OK;
 
-	if (status == BK_OK)
-		status = enqueue(&w, tree->root, "-", "bk");
+	enqueue(&w, tree->root, "", "");
+	enqueue(&w, tree->root, "-", "bk");
 	while (status == BK_OK && w.queued > 0 && bk_clock_now() < deadline)
 		status = bk_fiber_each(tree->meta->env,
 		    w.queued < BATCH ? w.queued : BATCH, WIDTH, visit_next, &w);

@@ -6,6 +6,7 @@
 #include "bk-ledger/common/named_log.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "env/ahead.h"
 #include "meta/hub/hub_tree.h"
 
@@ -181,7 +182,7 @@ check_names(struct bk_runtime *s, const int64_t *known, size_t nknown)
 	enum bk_status status = bk_named_logs_list(&s->client, &k.names);
 
 	if (status == BK_OK)
-		status = log_scan(&s->client, &k.names, check_log, &k);
+		log_scan(&s->client, &k.names, check_log, &k);
 	if (status != BK_OK)
 		k.code = bk_runtime_fail(status, "cannot list the named logs");
 	bk_node_fini(&k.names);
@@ -226,11 +227,11 @@ check_shards(struct bk_runtime *s)
 	*strrchr(path, '/') = '\0';
 	status = bk_node_children(s->meta, path, BK_NO_WATCH, &k.shards);
 	n = k.shards.nchildren;
-	if (status == BK_OK)
+	if (status == BK_OK) {
+		k.results = xcalloc(n + 1, sizeof(*k.results));
 		status =
-		    (k.results = calloc(n + 1, sizeof(*k.results))) != NULL ?
-		    bk_fiber_each(s->env, n, BK_AHEAD_WIDTH, read_shard, &k) :
-		    BK_ENOMEM;
+		    bk_fiber_each(s->env, n, BK_AHEAD_WIDTH, read_shard, &k);
+	}
 	if (status != BK_OK && status != BK_ENONODE)
 		code = bk_runtime_fail(status, "cannot list the hub shards");
 	for (size_t i = 0; status == BK_OK && i < n; i++)

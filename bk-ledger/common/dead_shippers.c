@@ -2,6 +2,7 @@
 #include "bk-ledger/common/dead_shippers.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/store_error.h"
 #include "client/ledger/parked.h"
 #include "client/name/lock/writer_lock.h"
@@ -58,8 +59,7 @@ shipper_list_read(struct bk_runtime *s, struct shipper_list *l)
 	status = bk_node_children(s->meta, path, BK_NO_WATCH, &l->ids);
 	if (l->ids.nchildren == 0)
 		return (store_error(status, SKIP_FORBIDDEN | SKIP_CORRUPT));
-	if ((l->items = calloc(l->ids.nchildren, sizeof(*l->items))) == NULL)
-		return (BK_ENOMEM);
+	l->items = xcalloc(l->ids.nchildren, sizeof(*l->items));
 	l->n = l->ids.nchildren;
 	return (bk_fiber_each(s->env, l->n, WIDTH, read_record, &scan));
 }

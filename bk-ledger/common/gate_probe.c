@@ -1,6 +1,7 @@
 /* gate_probe.c - sends a PROBE to each gate, and collects the reports. */
 #include "bk-ledger/common/gate_probe.h"
 
+#include "base/xalloc.h"
 #include "config/keys/trust_config.h"
 #include "env/fiber.h"
 #include "loop/conn/dialer.h"
@@ -96,8 +97,7 @@ converse(const struct survey *s, struct probe *p)
 
 	if (status != BK_OK || conn == NULL || *p->gate->why != '\0')
 		return (status);
-	if (bk_gate_encode(&request, bk_conn_out(conn)) == -1)
-		return (BK_ENOMEM);
+	xcheck(bk_gate_encode(&request, bk_conn_out(conn)));
 	bk_conn_flush(conn);
 	status = bk_event_wait(env, &p->step, STEP_TIMEOUT);
 	if (status == BK_ETIMEOUT && bk_conn_peer_key(conn) != NULL)
@@ -172,8 +172,7 @@ gate_probe(struct bk_loop *loop, const char *hosts, bool wants_session,
 		return (BK_ECONFIG);
 	for (const char *p = hosts; *p != '\0'; p++)
 		most += *p == ',';
-	if ((*gates = s.gates = calloc(most, sizeof(*s.gates))) == NULL)
-		return (BK_ENOMEM);
+	*gates = s.gates = xcalloc(most, sizeof(*s.gates));
 	while (*hosts != '\0') {
 		size_t len = strcspn(hosts, ",");
 		char *name = s.gates[*n].name;

@@ -1,6 +1,7 @@
 /* log_scan.c - reads the metadata of all named logs, several at a time. */
 #include "bk-ledger/common/log_scan.h"
 
+#include "base/xalloc.h"
 #include "env/ahead.h"
 
 #include <stdlib.h>
@@ -20,16 +21,14 @@ open_log(void *item)
 	return (bk_named_log_reader_open(o->c, o->name, &o->log));
 }
 
-enum bk_status
+void
 log_scan(struct bk_client *c, const struct bk_node *names, log_visit_fn *fn,
     void *arg)
 {
-	struct opening *ring = calloc(BK_AHEAD_WIDTH, sizeof(*ring)), *o;
+	struct opening *ring = xcalloc(BK_AHEAD_WIDTH, sizeof(*ring)), *o;
 	struct bk_ahead queue;
 	bool goes_on = true;
 
-	if (ring == NULL)
-		return (BK_ENOMEM);
 	bk_ahead_init(&queue, c->env, BK_AHEAD_WIDTH, open_log);
 	bk_ahead_widen(&queue);
 	for (size_t i = 0; goes_on && i < names->nchildren; i++) {
@@ -51,5 +50,4 @@ log_scan(struct bk_client *c, const struct bk_node *names, log_visit_fn *fn,
 	while ((o = bk_ahead_drop(&queue)) != NULL)
 		bk_named_log_reader_free(o->log);
 	free(ring);
-	return (BK_OK);
 }

@@ -10,8 +10,8 @@
 typedef bool log_visit_fn(void *arg, size_t i, enum bk_status status,
     struct bk_named_log_reader *log);
 
-/* Call fn for the children of `names` in order. Return BK_OK or BK_ENOMEM. */
-enum bk_status log_scan(struct bk_client *c, const struct bk_node *names,
+/* Call fn for the children of `names` in order. */
+void log_scan(struct bk_client *c, const struct bk_node *names,
     log_visit_fn *fn, void *arg);
 
 #endif

@@ -3,6 +3,7 @@
  */
 #include "bk-ledger/common/ownership.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/store_error.h"
@@ -47,14 +48,12 @@ read_names(struct bk_runtime *s)
 	enum bk_status status = bk_named_logs_list(&s->client, &list);
 
 	names.read = true;
-	if (status == BK_OK &&
-	    (names.all = calloc(list.nchildren + 1, sizeof(*names.all))) ==
-		NULL)
-		status = BK_ENOMEM;
+	if (status == BK_OK)
+		names.all = xcalloc(list.nchildren + 1, sizeof(*names.all));
 	if ((names.listed = status) != BK_OK)
 		(void)bk_runtime_fail(status, "cannot list the named logs");
-	names.unsure = names.all == NULL;
-	for (; names.all != NULL && names.n < list.nchildren; names.n++) {
+	names.unsure = false;
+	for (; names.n < list.nchildren; names.n++) {
 		struct chain_name *of = &names.all[names.n];
 
 		(void)strlcpy(of->name, list.children[names.n],

@@ -1,6 +1,7 @@
 /* readable.c - finds the ledgers whose entries this program may read. */
 #include "bk-ledger/common/readable.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/common/ledger.h"
 #include "connect/rights.h"
 #include "meta/hub/hub_tree.h"
@@ -52,10 +53,8 @@ readable_list_all(struct bk_runtime *s, int64_t **ids, size_t *n)
 
 	if (status != BK_OK || *n == 0 || !is_barred_from_hubs(s))
 		return (status);
-	k.ids = calloc(*n, sizeof(*k.ids));
-	status = k.ids != NULL ?
-	    bk_ledgers_visit(&s->tree, *ids, *n, select_ledger, &k) :
-	    BK_ENOMEM;
+	k.ids = xcalloc(*n, sizeof(*k.ids));
+	status = bk_ledgers_visit(&s->tree, *ids, *n, select_ledger, &k);
 	free(*ids);
 	if (status != BK_OK) {
 		free(k.ids);

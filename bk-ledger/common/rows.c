@@ -7,6 +7,7 @@
 #include "base/buf.h"
 #include "base/log/log.h"
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 #include "format/json.h"
 #include "format/print/table.h"
@@ -83,10 +84,8 @@ struct rows *
 rows_open(const struct rows_column *columns, size_t n,
     const struct rows_style *style)
 {
-	struct rows *o = calloc(1, sizeof(*o));
+	struct rows *o = xcalloc(1, sizeof(*o));
 
-	if (o == NULL)
-		no_memory();
 	o->columns = columns;
 	o->ncolumns = n;
 	o->style = *style;
@@ -141,8 +140,7 @@ rows_text(struct rows *o, char letter, const char *text)
 	struct cell *c = cell(o, letter);
 
 	c->kind = TEXT;
-	if ((c->text = strdup(text)) == NULL)
-		no_memory();
+	c->text = xstrdup(text);
 }
 
 /* Return a cell as text. An integer is formatted into the caller's buffer,
@@ -169,8 +167,7 @@ cell_text(const struct rows *o, size_t column, const struct cell *c,
 static void
 put(struct rows *o, const char *text)
 {
-	if (bk_buf_put(&o->buf, text, strlen(text)) != 0)
-		no_memory();
+	xbuf_put(&o->buf, text, strlen(text));
 }
 
 static void
@@ -219,8 +216,7 @@ put_tabs(struct rows *o, const struct cell *row)
 			put(o, "\t");
 		text = row == NULL ? o->columns[i].name :
 				     cell_text(o, i, &row[i], number);
-		if (bk_put_printable(&o->buf, bk_text_bytes(text)) != 0)
-			no_memory();
+		xcheck(bk_put_printable(&o->buf, bk_text_bytes(text)));
 		o->widths[i] = MAX(o->widths[i], strlen(text) + BK_TABLE_GAP);
 		first = false;
 	}
@@ -247,8 +243,8 @@ rows_emit(struct rows *o)
 		put_json(o);
 	else if (o->format == NULL)
 		put_tabs(o, o->row);
-	else if (bk_format_put(o->format, value_of, o, &o->buf) != 0)
-		no_memory();
+	else
+		xcheck(bk_format_put(o->format, value_of, o, &o->buf));
 	for (i = 0; i < o->ncolumns; i++)
 		free(o->row[i].text);
 	memset(o->row, 0, sizeof(o->row));
@@ -284,8 +280,8 @@ omit_column(struct rows *o, size_t column)
 		uint8_t c = bk_buf_head(&old)[i];
 
 		at = c == '\n' ? 0 : at + (c == '\t');
-		if (at != position && bk_buf_put(&o->buf, &c, 1) != 0)
-			no_memory();
+		if (at != position)
+			xbuf_put(&o->buf, &c, 1);
 	}
 	bk_buf_fini(&old);
 }

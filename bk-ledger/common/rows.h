@@ -2,8 +2,7 @@
  * rows.h - prints a command's result as rows on standard output. A terminal
  * gets aligned columns with a header and sizes with units, and other outputs
  * get tab-separated values. The option -J selects one JSON object per row
- * instead, and -o selects a format string. These functions exit the program
- * when out of memory.
+ * instead, and -o selects a format string.
  */
 #ifndef LEDGER_ROWS_H
 #define LEDGER_ROWS_H

@@ -23,6 +23,7 @@
 #include "bk-ledger/repair/check/replica_search.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
@@ -108,12 +109,12 @@ put_bookies(struct rows *out, char letter, const char *prefix,
 	struct bk_buf text;
 
 	bk_buf_init(&text);
-	(void)bk_buf_printf(&text, "%s", prefix);
+	xbuf_printf(&text, "%s", prefix);
 	for (uint64_t m = mask; m != 0; m &= m - 1)
-		(void)bk_buf_printf(&text, "%s%s", m != mask ? "," : "",
+		xbuf_printf(&text, "%s%s", m != mask ? "," : "",
 		    ensemble[__builtin_ctzll(m)]);
-	if (bk_buf_put(&text, "", 1) == 0)
-		rows_text(out, letter, (const char *)bk_buf_head(&text));
+	xbuf_put(&text, "", 1);
+	rows_text(out, letter, (const char *)bk_buf_head(&text));
 	bk_buf_fini(&text);
 }
 
@@ -400,7 +401,8 @@ check_ledgers(struct checking *k)
 	    .look = get_progress,
 	    .arg = &q,
 	};
-	struct bk_progress *progress = bk_progress_new(k->runtime->loop, &work);
+	struct bk_progress *progress =
+	    xnonnull(bk_progress_new(k->runtime->loop, &work));
 	struct exposure_note exposed = {0};
 	int code = EX_OK, one;
 

@@ -16,6 +16,7 @@
 #include "bk-ledger/integrity/check.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/ledger/recovery/recover.h"
 #include "client/name/lock/writer_lock.h"
 #include "config/keys/password.h"
@@ -241,7 +242,7 @@ close_operands(struct bk_runtime *s, char **operands, int n)
 	/* With --lose-entries, the repair displays its own progress, so do not
 	 * start a second display. */
 	if (!opt.lose && !opt.dry_run)
-		opt.progress = bk_progress_new(s->loop, &work);
+		opt.progress = xnonnull(bk_progress_new(s->loop, &work));
 	status = bk_operands_check(s, operands, n, check_operand);
 	refused = status != EX_OK;
 	for (int i = 0; i < n && !refused; i++, now.n++) {

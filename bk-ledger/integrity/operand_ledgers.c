@@ -5,7 +5,7 @@
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <sysexits.h>
@@ -15,14 +15,12 @@ struct id_list {
 	size_t n, capacity;
 };
 
-static enum bk_status
+static void
 add_ids(struct id_list *l, const int64_t *ids, size_t n)
 {
-	if (BK_ARRAY_RESERVE(l->ids, l->capacity, l->n + n) != 0)
-		return (BK_ENOMEM);
+	XARRAY_RESERVE(l->ids, l->capacity, l->n + n);
 	for (size_t i = 0; i < n; i++)
 		l->ids[l->n++] = ids[i];
-	return (BK_OK);
 }
 
 static int
@@ -33,7 +31,7 @@ add_named_log(struct bk_runtime *s, const char *name, struct id_list *l)
 	size_t n;
 
 	if ((status = named_log_ledger_ids(s, name, &ids, &n)) == BK_OK) {
-		status = add_ids(l, ids, n);
+		add_ids(l, ids, n);
 		free(ids);
 	}
 	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "%s", name));
@@ -50,7 +48,7 @@ add_operand(struct bk_runtime *s, const char *operand, struct id_list *l)
 		return (add_named_log(s, t.text, l));
 	if ((status = ledger_read(s, t.ledger_id, &m, NULL)) == BK_OK) {
 		bk_ledger_meta_fini(&m);
-		status = add_ids(l, &t.ledger_id, 1);
+		add_ids(l, &t.ledger_id, 1);
 	}
 	return (status == BK_OK ?
 		EX_OK :

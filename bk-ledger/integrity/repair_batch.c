@@ -7,6 +7,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "env/fiber.h"
 #include "meta/underrep/underrep.h"
@@ -392,9 +393,9 @@ repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
 	struct delays *delays = delays_new(&s->client, NULL);
 	int code;
 
-	m.jobs = calloc((size_t)o.jobs, sizeof(*m.jobs));
-	m.postponed = calloc(n + 1, sizeof(*m.postponed));
-	if (m.jobs == NULL || m.postponed == NULL || delays == NULL)
+	m.jobs = xcalloc((size_t)o.jobs, sizeof(*m.jobs));
+	m.postponed = xcalloc(n + 1, sizeof(*m.postponed));
+	if (delays == NULL)
 		status = BK_ENOMEM;
 	o.replicate.who = repair_process_name();
 	/* Before entries are given up, every bookie must be asked. */
@@ -403,7 +404,7 @@ repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
 		o.replicate.postpones = &m.is_first_pass;
 	}
 	if (status == BK_OK) {
-		m.progress = bk_progress_new(s->loop, &work);
+		m.progress = xnonnull(bk_progress_new(s->loop, &work));
 		code = run_passes(&m, ids);
 		bk_progress_free(m.progress);
 	} else {

@@ -8,6 +8,7 @@
 #include "bk-ledger/ledgers/set.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/ledger/writer/writer.h"
 #include "config/keys/password.h"
 #include "config/opt/common.h"
@@ -41,12 +42,10 @@ parse_properties(void)
 		if (text[0] == '=' || strchr(text, '=') == NULL)
 			bk_usage("property '%s' is not KEY=VALUE", text);
 	}
-	c = calloc(opt.properties.n + 1, sizeof(*c));
-	for (i = 0; c != NULL && i < opt.properties.n; i++) {
-		char *text = strdup(opt.properties.values[i]), *eq;
+	c = xcalloc(opt.properties.n + 1, sizeof(*c));
+	for (i = 0; i < opt.properties.n; i++) {
+		char *text = xstrdup(opt.properties.values[i]), *eq;
 
-		if (text == NULL)
-			exit(bk_runtime_fail(BK_ENOMEM, "create"));
 		eq = text + strcspn(text, "=");
 		*eq = '\0';
 		c[i].key = text;

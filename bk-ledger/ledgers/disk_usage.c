@@ -1,7 +1,7 @@
 /* disk_usage.c - asks bookies how much disk space ledgers use. */
 #include "bk-ledger/ledgers/disk_usage.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -33,9 +33,8 @@ find_bookie(struct disk_usage *u, const char *id)
 	for (size_t i = 0; i < u->nbookies; i++)
 		if (strcmp(u->bookies[i].id, id) == 0)
 			return (i);
-	if (BK_ARRAY_GROW(u->bookies, u->nbookies) != 0 ||
-	    (copy = strdup(id)) == NULL)
-		return (SIZE_MAX);
+	XARRAY_GROW(u->bookies, u->nbookies);
+	copy = xstrdup(id);
 	u->bookies[u->nbookies] = (struct disk_bookie){copy, BK_OK};
 	return (u->nbookies++);
 }
@@ -51,8 +50,9 @@ find_share(struct disk_usage *u, size_t first, const char *id)
 	for (size_t i = first; i < u->nshares; i++)
 		if (u->shares[i].bookie == bookie)
 			return (&u->shares[i]);
-	if (bookie == SIZE_MAX || BK_ARRAY_GROW(u->shares, u->nshares) != 0)
+	if (bookie == SIZE_MAX)
 		return (NULL);
+	XARRAY_GROW(u->shares, u->nshares);
 	u->shares[u->nshares] =
 	    (struct disk_share){.usage = u, .bookie = bookie};
 	return (&u->shares[u->nshares++]);

@@ -16,9 +16,9 @@
 #include "bk-ledger/common/ownership.h"
 #include "bk-ledger/ledgers/disk_usage.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
 #include "base/saturate.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/readable.h"
 #include "bk-ledger/common/rows.h"
 #include "client/core/lost.h"
@@ -76,10 +76,11 @@ add_usage(struct usage_list *sh, int64_t chain, struct usage one)
 	one.name = sh->name;
 	if (one.name == NULL && chain >= 0)
 		one.name = ownership_chain_name(sh->s, chain);
-	if (sh->failed || BK_ARRAY_GROW(sh->all, sh->n) != 0) {
+	if (sh->failed) {
 		sh->failed = true;
 		return;
 	}
+	XARRAY_GROW(sh->all, sh->n);
 	sh->all[sh->n++] = one;
 	sh->has_open |= one.size.is_open;
 }
@@ -200,8 +201,8 @@ add_logs(struct usage_list *sh, const char *name, int64_t *ids, size_t *n)
 		w.names = all.children;
 		nlogs = all.nchildren;
 	}
-	if (nlogs > 0 && *n / nlogs >= BK_GROUPS_WORTHWHILE &&
-	    (w.is_counted = calloc(*n, sizeof(*w.is_counted))) != NULL) {
+	if (nlogs > 0 && *n / nlogs >= BK_GROUPS_WORTHWHILE) {
+		w.is_counted = xcalloc(*n, sizeof(*w.is_counted));
 		qsort(ids, *n, sizeof(*ids), ledger_id_compare);
 		/* The first call reads the names, which must not happen concurrently. */
 		if (name == NULL)

@@ -2,6 +2,7 @@
 #include "bk-ledger/ledgers/index_usage.h"
 
 #include "base/saturate.h"
+#include "base/xalloc.h"
 #include "client/index/index_format.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/ledger/all_ledgers.h"
@@ -52,16 +53,13 @@ static enum bk_status
 add_indexes(struct bk_runtime *s, struct tally *t)
 {
 	const struct log_contents *c = t->contents;
-	int64_t *ids = calloc(c->indexes.n, sizeof(*ids));
+	int64_t *ids = xcalloc(c->indexes.n, sizeof(*ids));
 	enum bk_status status = BK_ENOMEM;
 
-	if (ids != NULL &&
-	    (t->entries = calloc(c->n + 1, sizeof(*t->entries))) != NULL) {
-		for (size_t i = 0; i < c->indexes.n; i++)
-			ids[i] = c->indexes.node[i].ledger_id;
-		status =
-		    bk_ledgers_visit(&s->tree, ids, c->indexes.n, add_index, t);
-	}
+	t->entries = xcalloc(c->n + 1, sizeof(*t->entries));
+	for (size_t i = 0; i < c->indexes.n; i++)
+		ids[i] = c->indexes.node[i].ledger_id;
+	status = bk_ledgers_visit(&s->tree, ids, c->indexes.n, add_index, t);
 	for (size_t i = 0; i < c->n && status == BK_OK; i++)
 		if (c->parts[i].is_indexable)
 			bk_add_saturated(&t->usage->indexed,

@@ -7,6 +7,7 @@
 #include "bk-ledger/ledgers/index_usage.h"
 
 #include "base/saturate.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "connect/private_logs.h"
@@ -201,13 +202,11 @@ static int
 list_logs(struct bk_runtime *s, const char *const *names, size_t n,
     size_t ngiven)
 {
-	struct log *logs = calloc(n + 1, sizeof(*logs));
+	struct log *logs = xcalloc(n + 1, sizeof(*logs));
 	int code = EX_OK, one;
 	enum bk_status status;
 	struct rows *o;
 
-	if (logs == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "logs"));
 	o = rows_open(columns, NCOLUMNS, &style);
 	for (size_t i = 0; i < n; i++)
 		logs[i] = (struct log){.s = s,

@@ -16,6 +16,7 @@
  */
 #include "bk-ledger/ledgers/map.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/common/ledger_size.h"
 #include "bk-ledger/common/named_log.h"
 #include "bk-ledger/common/operand.h"
@@ -97,12 +98,11 @@ check_ledgers(struct bk_runtime *s, struct map *m, const int64_t *ids, size_t n)
 	    .look = bk_progress_copy,
 	    .arg = &now,
 	};
-	struct bk_progress *progress = bk_progress_new(s->loop, &work);
+	struct bk_progress *progress =
+	    xnonnull(bk_progress_new(s->loop, &work));
 	enum bk_status status = BK_OK;
 
-	m->parts = calloc(n + 1, sizeof(*m->parts));
-	if (m->parts == NULL)
-		status = BK_ENOMEM;
+	m->parts = xcalloc(n + 1, sizeof(*m->parts));
 	for (size_t i = 0; i < n && status == BK_OK; now.n = ++i) {
 		status = check_ledger(s, m, ids[i]);
 		if (!m->target->is_name || status == BK_ECANCELED ||
@@ -150,7 +150,7 @@ find_row(const struct map *m, const char *bookie)
 }
 
 /* Create one row for each bookie in any ensemble, sorted by id. */
-static int
+static void
 make_rows(struct map *m)
 {
 	size_t all = 0;
@@ -158,8 +158,7 @@ make_rows(struct map *m)
 	for (size_t i = 0; i < m->nparts; i++)
 		all += m->parts[i].checked->meta.nfragments *
 		    (size_t)m->parts[i].checked->meta.ensemble_size;
-	if ((m->rows = calloc(all + 1, sizeof(*m->rows))) == NULL)
-		return (-1);
+	m->rows = xcalloc(all + 1, sizeof(*m->rows));
 	for (size_t i = 0; i < m->nparts; i++) {
 		const struct bk_ledger_meta *l = &m->parts[i].checked->meta;
 
@@ -172,7 +171,6 @@ make_rows(struct map *m)
 			}
 	}
 	qsort(m->rows, m->nrows, sizeof(*m->rows), by_bookie);
-	return (0);
 }
 
 static void
@@ -327,7 +325,7 @@ print(const struct map *m)
 		    CELL_MISSING, m->target->text);
 }
 
-static enum bk_status
+static void
 draw(struct map *m)
 {
 	int copies =
@@ -337,14 +335,12 @@ draw(struct map *m)
 	    m->entries, m->nparts, m->nparts == 1 ? "ledger" : "ledgers");
 	(void)printf(m->entries > 0 ? ", %d copies of each\n" : "\n", copies);
 	if (m->entries == 0)
-		return (BK_OK);
-	if (make_rows(m) == -1)
-		return (BK_ENOMEM);
+		return;
+	make_rows(m);
 	measure(m);
 	for (size_t i = 0; i < m->nparts; i++)
 		draw_part(m, &m->parts[i]);
 	print(m);
-	return (BK_OK);
 }
 
 int
@@ -356,7 +352,7 @@ map_show(struct bk_runtime *s, const struct bk_operand *t)
 	    check_ledgers(s, &m, &t->ledger_id, 1);
 
 	if (status == BK_OK)
-		status = draw(&m);
+		draw(&m);
 	for (size_t i = 0; i < m.nparts; i++)
 		check_result_free(m.parts[i].checked);
 	free(m.parts);

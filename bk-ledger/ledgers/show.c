@@ -15,6 +15,7 @@
 #include "bk-ledger/ledgers/map.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/rows.h"
 #include "config/opt/common.h"
 #include "format/format.h"
@@ -43,7 +44,7 @@ print_name(const char *name)
 static void
 put_name(struct bk_buf *lines, const char *name)
 {
-	(void)bk_buf_printf(lines, opt.terminal ? "%-12s" : "%s\t", name);
+	xbuf_printf(lines, opt.terminal ? "%-12s" : "%s\t", name);
 }
 
 static void
@@ -140,10 +141,10 @@ print_custom(const struct bk_ledger_meta *m)
 		put_name(&lines, "property");
 		bk_table_put(&lines, m->custom[i].key, '\t');
 		if (bk_utf8_valid(v))
-			(void)bk_json_string(&lines, v);
+			xcheck(bk_json_string(&lines, v));
 		else
-			(void)bk_put_base64(&lines, v);
-		(void)bk_buf_put_u8(&lines, '\n');
+			xcheck(bk_put_base64(&lines, v));
+		xbuf_put_u8(&lines, '\n');
 	}
 	bk_table_print(&lines);
 	bk_buf_fini(&lines);
@@ -215,9 +216,9 @@ json_custom(struct bk_json *j, const struct bk_ledger_meta *m, const char *name,
 			bk_json_open(j, name, '{');
 		bk_json_key(j, m->custom[i].key);
 		if (is_text)
-			j->failed |= bk_json_string(j->out, value) == -1;
+			xcheck(bk_json_string(j->out, value));
 		else
-			j->failed |= bk_json_base64(j->out, value) == -1;
+			xcheck(bk_json_base64(j->out, value));
 	}
 	if (n > 0)
 		bk_json_close(j, '}');
@@ -308,7 +309,7 @@ print_named_log(struct bk_runtime *s, const char *name,
 	print_amount("keep-count", BK_OPT_INT, c->keep_count, "none");
 	for (i = 0; i < n; i++) {
 		put_name(&lines, "ledger");
-		(void)bk_buf_printf(&lines, "%" PRIu64 "\t%" PRId64 "\n",
+		xbuf_printf(&lines, "%" PRIu64 "\t%" PRId64 "\n",
 		    ledgers[i].position, ledgers[i].ledger_id);
 	}
 	bk_table_print(&lines);

@@ -4,8 +4,8 @@
 #include "bk-ledger/common/ledger.h"
 #include "bk-ledger/common/ownership.h"
 
-#include "base/array.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "env/fiber.h"
 #include "meta/hub/hub_tree.h"
 
@@ -48,9 +48,9 @@ few_copies_add(struct few_copies *f, const struct bk_ledger_meta *m)
 	    bk_ledger_meta_number(m, BK_SHARD_KEY) >= 0;
 
 	if (!may_have_few || m->write_quorum < m->ensemble_size ||
-	    (m->state == BK_LEDGER_CLOSED && m->last_entry < 0) ||
-	    BK_ARRAY_GROW(f->ledgers, f->n) != 0)
+	    (m->state == BK_LEDGER_CLOSED && m->last_entry < 0))
 		return;
+	XARRAY_GROW(f->ledgers, f->n);
 	f->ledgers[f->n++] =
 	    (struct few_copies_ledger){chain_id >= 0 ? chain_id : THE_HUBS,
 		m->write_quorum};
@@ -176,8 +176,9 @@ few_copies_report(struct few_copies *f)
 	struct census c = {.survey = f->survey,
 	    .deadline = bk_clock_now() + LOGS_TIMEOUT};
 
-	if (f->n == 0 || (c.owners = calloc(f->n, sizeof(*c.owners))) == NULL)
+	if (f->n == 0)
 		return;
+	c.owners = xcalloc(f->n, sizeof(*c.owners));
 	group_by_owner(f, &c);
 	(void)bk_fiber_each(f->survey->runtime->env, c.n, WIDTH, count_few, &c);
 	drop_others(&c);

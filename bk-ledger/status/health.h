@@ -3,7 +3,7 @@
  *
  * Each check has a state, a one-line summary and some numbers for the JSON
  * output. Each problem belongs to a check, and has a command that fixes it and
- * possibly an alternative. These functions exit the program when out of memory.
+ * possibly an alternative.
  */
 #ifndef LEDGER_HEALTH_H
 #define LEDGER_HEALTH_H

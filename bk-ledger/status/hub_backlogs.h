@@ -16,8 +16,7 @@ struct hub_backlogs {
 	uint32_t nshards, covered;
 };
 
-/* Add one hub's result of BK_HUB_REQ_REGIONS, or its rows of BK_HUB_REQ_BACKLOGS.
- * When out of memory, the figures are incomplete. */
+/* Add one hub's result of BK_HUB_REQ_REGIONS, or its rows of BK_HUB_REQ_BACKLOGS. */
 void hub_backlogs_add_links(struct hub_backlogs *b, struct bk_bytes result);
 void hub_backlogs_add_subscribers(struct hub_backlogs *b, struct bk_bytes rows);
 /* Extend the summary of HEALTH_HUBS, and report the links that are cut off. */

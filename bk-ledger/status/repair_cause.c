@@ -4,6 +4,7 @@
  */
 #include "bk-ledger/status/repair_cause.h"
 
+#include "base/xalloc.h"
 #include "env/fiber.h"
 
 #include <stdlib.h>
@@ -27,7 +28,7 @@ repair_causes_init(struct repair_causes *k, const struct survey *v)
 	size_t n = v->bookies.n;
 
 	*k = (struct repair_causes){.survey = v,
-	    .spaces = calloc(n + 1, sizeof(*k->spaces))};
+	    .spaces = xcalloc(n + 1, sizeof(*k->spaces))};
 	if (k->spaces == NULL)
 		return (-1);
 	for (size_t i = 0; i < n; i++)

@@ -26,6 +26,7 @@
 #include "bk-ledger/status/repair_cause.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/rows.h"
 #include "meta/chain/index_nodes.h"
 
@@ -234,7 +235,7 @@ enum bk_status
 check_replicas(struct survey *v)
 {
 	struct health *h = v->health;
-	enum verdict *verdicts = calloc(v->nledgers + 1, sizeof(*verdicts));
+	enum verdict *verdicts = xcalloc(v->nledgers + 1, sizeof(*verdicts));
 	size_t checked = 0, n = 0, lost = 0, exposed[EXPOSURE_NONE + 1] = {0};
 	size_t total = 0;
 	struct few_copies few = {.survey = v};
@@ -243,7 +244,7 @@ check_replicas(struct survey *v)
 	enum bk_status status;
 	bool failed;
 
-	if (verdicts == NULL || repair_causes_init(&causes, v) != 0) {
+	if (repair_causes_init(&causes, v) != 0) {
 		free(verdicts);
 		return (BK_ENOMEM);
 	}

@@ -13,6 +13,7 @@
 
 #include "base/file/secret.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-ledger/transfer/export_format.h"
 #include "client/core/lost.h"
 #include "client/ledger/parked.h"
@@ -158,17 +159,15 @@ put_ledger(struct export *x, const struct log_part *p)
 		return (status == BK_ENOLEDGER && !x->begun ? BK_OK : status);
 	x->begun = true;
 	status = BK_ENOMEM;
-	if (bk_ledger_meta_copy(&m, bk_reader_meta(x->reader)) == 0) {
-		m.state = BK_LEDGER_CLOSED;
-		m.last_entry = p->size.entries - 1;
-		m.length = p->size.length;
-		bk_parked_retire(&m);
-		x->has_password |= m.password_len > 0;
-		if (export_put_ledger(&x->encoder, p->ledger.position, id,
-			&m) == 0 &&
-		    (status = await_progress(x)) == BK_OK)
-			status = put_entries(x, id, &m);
-	}
+	xcheck(bk_ledger_meta_copy(&m, bk_reader_meta(x->reader)));
+	m.state = BK_LEDGER_CLOSED;
+	m.last_entry = p->size.entries - 1;
+	m.length = p->size.length;
+	bk_parked_retire(&m);
+	x->has_password |= m.password_len > 0;
+	if (export_put_ledger(&x->encoder, p->ledger.position, id, &m) == 0 &&
+	    (status = await_progress(x)) == BK_OK)
+		status = put_entries(x, id, &m);
 	bk_ledger_meta_fini(&m);
 	bk_reader_free(x->reader);
 	x->reader = NULL;
@@ -244,7 +243,8 @@ survey(struct export *x, const struct log_contents *c)
 static struct bk_readers_ahead *
 open_ahead(struct bk_runtime *s, const struct log_contents *c)
 {
-	struct bk_readers_plan plan = {.ids = calloc(c->n + 1, sizeof(int64_t)),
+	struct bk_readers_plan plan = {.ids =
+					   xcalloc(c->n + 1, sizeof(int64_t)),
 	    .reads_entries = true,
 	    .max_width = BK_AHEAD_WIDTH};
 
@@ -253,7 +253,7 @@ open_ahead(struct bk_runtime *s, const struct log_contents *c)
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)
 		if (p->status == BK_OK)
 			plan.ids[plan.n++] = p->ledger.ledger_id;
-	return (bk_readers_ahead_new(&s->client, &plan));
+	return (xnonnull(bk_readers_ahead_new(&s->client, &plan)));
 }
 
 static int
@@ -300,7 +300,7 @@ export_contents(struct export *x, struct log_contents *c)
 		 OUTPUT_HIGH, &events, x)) == NULL)
 		return (bk_runtime_fail(BK_ESYS, "standard output"));
 	x->encoder.out = bk_async_stdout_buf(x->out);
-	progress = bk_progress_new(x->s->loop, &work);
+	progress = xnonnull(bk_progress_new(x->s->loop, &work));
 	code = put_log(x, c);
 	bk_readers_ahead_free(x->ahead);
 	bk_progress_free(progress);

@@ -1,6 +1,7 @@
 /* export_format.c - encodes and decodes the files of "bk-ledger export". */
 #include "bk-ledger/transfer/export_format.h"
 
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "client/ledger/possible_size.h"
 #include "client/name/shipper_state.h"
@@ -35,10 +36,8 @@ static int
 put_record(struct export_encoder *e, uint8_t type)
 {
 	size_t len = bk_buf_len(&e->body), size = RECORD_HEADER + len;
-	uint8_t *at = bk_buf_reserve(e->out, size + CHECKSUM_SIZE);
+	uint8_t *at = xbuf_reserve(e->out, size + CHECKSUM_SIZE);
 
-	if (at == NULL)
-		return (-1);
 	if (len > BODY_MAX) {
 		errno = EMSGSIZE;
 		return (-1);
@@ -65,10 +64,10 @@ int
 export_put_log(struct export_encoder *e, const struct bk_chain *chain,
     int64_t entries)
 {
-	if (bk_buf_put(e->out, MAGIC, MAGIC_SIZE) != 0 ||
-	    bk_buf_put_u32(e->out, e->has_gaps ? GAPS_VERSION : VERSION) != 0 ||
-	    bk_buf_put_u64(&e->body, (uint64_t)entries) != 0 ||
-	    bk_chain_encode(chain, &e->body) != 0)
+	xbuf_put(e->out, MAGIC, MAGIC_SIZE);
+	xbuf_put_u32(e->out, e->has_gaps ? GAPS_VERSION : VERSION);
+	xbuf_put_u64(&e->body, (uint64_t)entries);
+	if (bk_chain_encode(chain, &e->body) != 0)
 		return (-1);
 	return (put_record(e, R_LOG));
 }
@@ -78,9 +77,11 @@ export_put_ledger(struct export_encoder *e, uint64_t position,
     int64_t ledger_id, const struct bk_ledger_meta *m)
 {
 	assert(m->state == BK_LEDGER_CLOSED);
-	if (end_entries(e) != 0 || bk_buf_put_u64(&e->body, position) != 0 ||
-	    bk_buf_put_u64(&e->body, (uint64_t)ledger_id) != 0 ||
-	    bk_ledger_meta_encode(m, &e->body) != 0)
+	if (end_entries(e) != 0)
+		return (-1);
+	xbuf_put_u64(&e->body, position);
+	xbuf_put_u64(&e->body, (uint64_t)ledger_id);
+	if (bk_ledger_meta_encode(m, &e->body) != 0)
 		return (-1);
 	e->puts_lengths = e->has_gaps && bk_ledger_has_gaps(m);
 	return (put_record(e, R_LEDGER));
@@ -103,9 +104,8 @@ export_put_entry(struct export_encoder *e, int64_t entry_id, int64_t time_ms,
 	if ((b->end >= BODY_FILL || entry_id != e->next_entry) &&
 	    end_entries(e) != 0)
 		return (-1);
-	if (b->cap - b->end < ENTRY_OVERHEAD + payload.len &&
-	    bk_buf_reserve(b, ENTRY_OVERHEAD + payload.len) == NULL)
-		return (-1);
+	if (b->cap - b->end < ENTRY_OVERHEAD + payload.len)
+		(void)xbuf_reserve(b, ENTRY_OVERHEAD + payload.len);
 	at = b->data + b->end;
 	if (e->run_count == 0) {
 		bk_be64_put(at, (uint64_t)entry_id);
@@ -204,8 +204,9 @@ decode_ledger(struct export_decoder *d, struct bk_cursor *c)
 	d->lost.set.n = 0;
 	bk_ledger_meta_fini(&d->meta);
 	status = bk_ledger_meta_decode(rest_of(c), &d->meta, NULL);
-	if (status == BK_ENOMEM || bk_lost_read(m, &d->lost) != 0)
+	if (status == BK_ENOMEM)
 		return (EXPORT_NO_MEMORY);
+	xcheck(bk_lost_read(m, &d->lost));
 	if (status != BK_OK || m->state != BK_LEDGER_CLOSED ||
 	    m->last_entry < -1 || m->last_entry == INT64_MAX || m->length < 0 ||
 	    (bk_ledger_is_lagged(m) && !d->chain.is_lagged))

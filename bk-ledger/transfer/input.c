@@ -3,6 +3,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -33,7 +34,7 @@ input_init(struct input *in, struct bk_loop *loop, const char *name,
 	/* Until input arrives, its producer may be showing a prompt. */
 	*in = (struct input){.loop = loop, .state.resting = true};
 	in->watch = bk_fd_new(loop, STDIN_FILENO, 0, on_readable, in);
-	in->progress = bk_progress_new(loop, &work);
+	in->progress = xnonnull(bk_progress_new(loop, &work));
 }
 
 static bool
@@ -64,10 +65,10 @@ await_input(struct input *in)
 static bool
 fill(struct input *in)
 {
-	uint8_t *to = bk_buf_reserve(&in->d.input, READ_SIZE);
+	uint8_t *to = xbuf_reserve(&in->d.input, READ_SIZE);
 	ssize_t n = -1;
 
-	while (to != NULL) {
+	for (;;) {
 		await_input(in);
 		n = read(STDIN_FILENO, to, READ_SIZE);
 		if (n >= 0 || (errno != EINTR && errno != EAGAIN))
@@ -78,7 +79,7 @@ fill(struct input *in)
 		in->state.resting = false;
 	} else if (n == -1) {
 		bk_log(BK_LOG_ERROR, "standard input: %s", strerror(errno));
-		in->code = to != NULL ? EX_IOERR : EX_OSERR;
+		in->code = EX_IOERR;
 	}
 	return (n > 0);
 }

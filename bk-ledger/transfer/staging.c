@@ -1,7 +1,7 @@
 /* staging.c - publishes or discards the named log that an import builds. */
 #include "bk-ledger/transfer/staging.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/ledger/tree.h"
 
@@ -142,13 +142,11 @@ staging_begin(struct staging *st)
 	return (status == BK_OK ? write_marker(st) : status);
 }
 
-enum bk_status
+void
 staging_append(struct staging *st, int64_t ledger_id)
 {
-	if (BK_ARRAY_GROW(st->ledgers, st->n) != 0)
-		return (BK_ENOMEM);
+	XARRAY_GROW(st->ledgers, st->n);
 	st->ledgers[st->n++] = ledger_id;
-	return (BK_OK);
 }
 
 static enum bk_status

@@ -27,7 +27,7 @@ struct staging {
 
 /* Delete the remains of an earlier import, and start a new one. */
 enum bk_status staging_begin(struct staging *st);
-enum bk_status staging_append(struct staging *st, int64_t ledger_id);
+void staging_append(struct staging *st, int64_t ledger_id);
 /* Give the log its settings and its name. Return BK_EEXIST if a log has taken
  * the name meanwhile, and BK_EVERSION if another import has taken over. */
 enum bk_status staging_publish(struct staging *st,

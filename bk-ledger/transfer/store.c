@@ -9,7 +9,7 @@
  */
 #include "bk-ledger/transfer/store.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/outliers.h"
@@ -316,9 +316,8 @@ fill_ledger(struct store *st, struct copy *copy)
 	else
 		(void)bk_writer_times(copy->writer, &st->previous_times);
 	bk_ledger_meta_fini(&st->previous);
-	if (bk_ledger_meta_copy(&st->previous,
-		bk_writer_meta(copy->writer, NULL)) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(&st->previous,
+	    bk_writer_meta(copy->writer, NULL)));
 	return (status);
 }
 
@@ -332,10 +331,10 @@ store_oldest(struct store *st)
 	while (status == BK_OK &&
 	    (!bk_ahead_has_room(&st->closing) || st->unclosed > QUEUE_BYTES))
 		status = await_closing(st);
-	if (status == BK_OK && (status = ensure_higher_id(st, copy)) == BK_OK &&
-	    (status = staging_append(st->staging,
-		 bk_writer_ledger(copy->writer))) == BK_OK)
+	if (status == BK_OK && (status = ensure_higher_id(st, copy)) == BK_OK) {
+		staging_append(st->staging, bk_writer_ledger(copy->writer));
 		status = fill_ledger(st, copy);
+	}
 	if (status != BK_OK || st->in->code != EX_OK) {
 		copy_free(copy);
 		return (status);
@@ -427,26 +426,24 @@ static enum bk_status
 read_ledger(struct store *st)
 {
 	const struct bk_ledger_meta *m = &st->in->d.meta;
-	struct copy *copy = calloc(1, sizeof(*copy));
+	struct copy *copy = xcalloc(1, sizeof(*copy));
 	enum bk_status status;
 
-	if (copy == NULL)
-		return (BK_ENOMEM);
 	copy->store = st;
 	copy->hides_times = bk_ledger_is_lagged(m) &&
 	    bk_ledger_meta_custom(m, BK_ENCRYPT_MARK) != NULL;
 	copy->has_times = bk_ledger_times_get(m, &copy->times);
 	/* The export may lack earlier ledgers. */
 	copy->times.ascending = copy->times.ascending > 0;
-	if (bk_ledger_meta_copy(&copy->meta, m) != 0 ||
-	    (st->staging->n > 0 &&
-		bk_ledger_meta_copy(&copy->previous, &st->previous) != 0) ||
-	    relabel(st, &copy->meta) != 0 ||
-	    BK_ARRAY_GROW(st->positions, st->n) != 0) {
+	xcheck(bk_ledger_meta_copy(&copy->meta, m));
+	if (st->staging->n > 0)
+		xcheck(bk_ledger_meta_copy(&copy->previous, &st->previous));
+	if (relabel(st, &copy->meta) != 0) {
 		status = errno == E2BIG ? BK_ETOOBIG : BK_ENOMEM;
 		copy_free(copy);
 		return (status);
 	}
+	XARRAY_GROW(st->positions, st->n);
 	st->positions[st->n++] = st->in->d.position;
 	bk_ahead_start(&st->creating, &copy->job, copy);
 	while ((status = read_item(st)) == BK_OK &&

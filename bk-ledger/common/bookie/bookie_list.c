@@ -6,8 +6,8 @@
 
 #include "bk-ledger/common/bookie/admin_command.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/core/error_rank.h"
 #include "connect/local.h"
 #include "env/ahead.h"
@@ -48,8 +48,7 @@ find_or_add(struct bookie_list *l, const char *id)
 
 	if (b != NULL)
 		return (b);
-	if (BK_ARRAY_GROW(l->item, l->n) != 0)
-		return (NULL);
+	XARRAY_GROW(l->item, l->n);
 	b = &l->item[l->n++];
 	memset(b, 0, sizeof(*b));
 	(void)strlcpy(b->id, id, sizeof(b->id));

@@ -149,7 +149,7 @@ add_logs(struct bk_runtime *s, int64_t deadline, struct ensemble_need *need)
 	enum bk_status status = bk_named_logs_list(&s->client, &k.names);
 
 	if (status == BK_OK)
-		status = log_scan(&s->client, &k.names, add_log, &k);
+		log_scan(&s->client, &k.names, add_log, &k);
 	bk_node_fini(&k.names);
 	return (status != BK_OK ? status : k.status);
 }

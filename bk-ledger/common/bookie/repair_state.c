@@ -2,6 +2,7 @@
 #include "bk-ledger/common/bookie/repair_state.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-ledger/common/rows.h"
 #include "bk-ledger/common/store_error.h"
 #include "env/ahead.h"
@@ -121,14 +122,13 @@ put_state(struct bk_buf *lines, const struct repair_state *r)
 	char text[ROWS_TIME];
 
 	time_text(r->until_ms, text);
-	(void)bk_buf_printf(lines, "repair\t%s%s%s\n", r->off ? "off" : "on",
+	xbuf_printf(lines, "repair\t%s%s%s\n", r->off ? "off" : "on",
 	    text[0] != '\0' ? " until " : "", text);
-	(void)bk_buf_printf(lines, "auditor\t%s\n", r->auditor);
+	xbuf_printf(lines, "auditor\t%s\n", r->auditor);
 	if (r->delay_s >= 0)
-		(void)bk_buf_printf(lines, "lost-delay\t%" PRId64 "\n",
-		    r->delay_s);
+		xbuf_printf(lines, "lost-delay\t%" PRId64 "\n", r->delay_s);
 	time_text(r->checked_ms, text);
-	(void)bk_buf_printf(lines, "checked\t%s\n", text);
+	xbuf_printf(lines, "checked\t%s\n", text);
 }
 
 static void
@@ -137,7 +137,7 @@ put_mark(struct bk_buf *lines, int64_t id, const struct mark *m)
 	char text[ROWS_TIME];
 
 	time_text(m->ctime_ms, text);
-	(void)bk_buf_printf(lines, "ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
+	xbuf_printf(lines, "ledger\t%" PRId64 "\t%s%s\t%s\t%s\n", id,
 	    m->lock_owner[0] != '\0' ? "by " : "waiting", m->lock_owner,
 	    m->missing, text);
 }

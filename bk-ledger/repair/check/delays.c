@@ -1,6 +1,7 @@
 /* delays.c - tracks which bookies are slow or silent. */
 #include "bk-ledger/repair/check/delays.h"
 
+#include "base/xalloc.h"
 #include "client/core/permission.h"
 #include "client/core/placement.h"
 #include "client/core/slow_bookie.h"
@@ -52,10 +53,9 @@ struct delays {
 struct delays *
 delays_new(struct bk_client *c, void (*on_slow)(const char *id))
 {
-	struct delays *d = malloc(sizeof(*d));
+	struct delays *d = xmalloc(sizeof(*d));
 
-	if (d != NULL)
-		*d = (struct delays){.c = c, .on_slow = on_slow};
+	*d = (struct delays){.c = c, .on_slow = on_slow};
 	return (d);
 }
 
@@ -95,9 +95,9 @@ find_or_add(struct delays *d, const char *id)
 	struct bookie *b = find(d, id);
 	size_t size = strlen(id) + 1;
 
-	if (d == NULL || b != NULL ||
-	    (b = calloc(1, sizeof(*b) + size)) == NULL)
+	if (d == NULL || b != NULL)
 		return (b);
+	b = xcalloc(1, sizeof(*b) + size);
 	b->all = d;
 	memcpy(b->id, id, size);
 	LIST_INSERT_HEAD(&d->bookies, b, link);

@@ -1,6 +1,7 @@
 /* held_entries.c - lists or probes the entries of a ledger on one bookie. */
 #include "bk-ledger/repair/check/held_entries.h"
 
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "env/fiber.h"
 
@@ -15,7 +16,6 @@ struct query {
 	struct bk_event done;
 	enum bk_status status;
 	int64_t entry_id; /* The id in the header of a returned entry, or -1. */
-	bool lacks_memory;
 };
 
 static void
@@ -23,8 +23,7 @@ add_run(void *arg, int64_t first, int64_t count)
 {
 	struct query *q = arg;
 
-	q->lacks_memory |=
-	    bk_runs_add(&q->held->ids, first, first + (count - 1)) != 0;
+	xcheck(bk_runs_add(&q->held->ids, first, first + (count - 1)));
 }
 
 /* A bookie in limbo sends its list with an error status. */
@@ -37,8 +36,7 @@ on_list(void *arg, const struct bk_response *resp)
 	q->status = resp->status;
 	q->held->is_listed = bk_status_is_absent(resp->status) ||
 	    ((resp->present & BK_RESP_BODY) != 0 &&
-		bk_availability_read(resp->body, add_run, q) == 0 &&
-		!q->lacks_memory);
+		bk_availability_read(resp->body, add_run, q) == 0);
 	bk_event_signal(&q->done);
 }
 
@@ -85,7 +83,7 @@ held_entries_list(struct held_entries *h)
 	bk_runs_fini(&h->ids);
 	q = ask(h, &req, on_list);
 	h->list_status = q.status;
-	return (q.lacks_memory ? BK_ENOMEM : bk_fiber_check(h->c->env));
+	return (bk_fiber_check(h->c->env));
 }
 
 /* The entry id -1 stands for the bookie's last entry. */

@@ -12,6 +12,7 @@
 #include "bk-ledger/repair/check/replica_check_impl.h"
 
 #include "base/array.h"
+#include "base/xalloc.h"
 #include "client/core/error_rank.h"
 #include "client/core/lost.h"
 #include "client/core/placement.h"
@@ -65,8 +66,7 @@ replica_check_record_missing(struct replica_check *k, size_t fragment_index,
 
 	if (fault > m->fault)
 		m->fault = fault;
-	if (bk_runs_add(&m->missing, first, last) != 0)
-		k->failure = BK_ENOMEM;
+	xcheck(bk_runs_add(&m->missing, first, last));
 }
 
 void
@@ -326,25 +326,20 @@ init_member(struct replica_check *k, size_t fragment_index, int position)
 	}
 }
 
-static int
+static void
 init_fragments(struct replica_check *k)
 {
 	struct check_result *r = k->result;
 	size_t e = (size_t)r->meta.ensemble_size, n = r->meta.nfragments, i;
 	int p;
 
-	r->fragments = calloc(n, sizeof(*r->fragments));
-	k->bookies = calloc(n * e, sizeof(*k->bookies));
-	k->bookie_index = calloc(n * e, sizeof(*k->bookie_index));
-	if (r->fragments == NULL || k->bookies == NULL ||
-	    k->bookie_index == NULL)
-		return (-1);
+	r->fragments = xcalloc(n, sizeof(*r->fragments));
+	k->bookies = xcalloc(n * e, sizeof(*k->bookies));
+	k->bookie_index = xcalloc(n * e, sizeof(*k->bookie_index));
 	for (r->nfragments = 0; r->nfragments < n; r->nfragments++) {
 		struct fragment *f = &r->fragments[i = r->nfragments];
 
-		f->members = calloc(e, sizeof(*f->members));
-		if (f->members == NULL)
-			return (-1);
+		f->members = xcalloc(e, sizeof(*f->members));
 		f->fragment_index = i;
 		f->first = r->meta.fragments[i].first_entry;
 		f->closed = !is_last(r, i) || r->meta.state == BK_LEDGER_CLOSED;
@@ -354,13 +349,12 @@ init_fragments(struct replica_check *k)
 		for (p = 0; p < r->meta.ensemble_size; p++)
 			init_member(k, i, p);
 	}
-	return (0);
 }
 
 static enum bk_status
 read_metadata(struct replica_check *k)
 {
-	struct check_result *r = k->result = calloc(1, sizeof(*r));
+	struct check_result *r = k->result = xcalloc(1, sizeof(*r));
 	const struct bk_ledger_meta *m;
 	struct bk_parked note;
 	enum bk_status status = BK_OK;
@@ -370,8 +364,8 @@ read_metadata(struct replica_check *k)
 	if (k->options.proposed == NULL)
 		status = bk_ledger_read(k->c->tree, k->ledger_id, BK_NO_WATCH,
 		    &r->meta, &r->version);
-	else if (bk_ledger_meta_copy(&r->meta, k->options.proposed) != 0)
-		status = BK_ENOMEM;
+	else
+		xcheck(bk_ledger_meta_copy(&r->meta, k->options.proposed));
 	if (status != BK_OK)
 		return (status);
 	m = &r->meta;
@@ -383,8 +377,8 @@ read_metadata(struct replica_check *k)
 		r->lac = note.last_entry;
 	r->quorum = (struct bk_quorum){m->ensemble_size, m->write_quorum,
 	    m->ack_quorum};
-	if (init_fragments(k) != 0 || bk_lost_read(m, &r->lost) != 0)
-		return (BK_ENOMEM);
+	init_fragments(k);
+	xcheck(bk_lost_read(m, &r->lost));
 	return (bk_ledger_keys_derive(m, NULL, &k->ledger));
 }
 

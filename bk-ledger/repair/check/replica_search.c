@@ -1,8 +1,8 @@
 /* replica_search.c - lists the entries on every bookie, and judges the copies. */
 #include "bk-ledger/repair/check/replica_search.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/core/credentials.h"
 #include "client/core/lost.h"
 #include "client/ledger/ledger_times.h"
@@ -85,7 +85,8 @@ read_sample(const struct replica_search *s, struct found_copy *copy,
 	if (copy->failure != BK_OK || entry < 0 ||
 	    replica_search_next(s, copy, entry) != entry)
 		return (BK_ENOENTRY);
-	status = (scan = bk_scan_new(&config)) != NULL ? BK_OK : BK_ENOMEM;
+	scan = xnonnull(bk_scan_new(&config));
+	status = BK_OK;
 	while (status == BK_OK && (r = bk_scan_get(scan, entry)) == NULL)
 		status = bk_event_wait(s->c->env, &ready, BK_FOREVER);
 	if (status == BK_OK && (status = r->status) == BK_OK)
@@ -125,16 +126,13 @@ add_registered(struct replica_search *s, const char *list)
 		if (!s->c->candidates.known(s->c->candidates.arg,
 			ids.children[i]))
 			continue;
-		if (BK_ARRAY_GROW(s->copies, s->ncopies) != 0 ||
-		    (id = strdup(ids.children[i])) == NULL)
-			status = BK_ENOMEM;
-		else
-			s->copies[s->ncopies++] =
-			    (struct found_copy){.bookie = id,
-				.held = {.c = s->c,
-				    .ledger_id = s->ledger_id,
-				    .quorum = &s->checked->quorum,
-				    .bookie = id}};
+		XARRAY_GROW(s->copies, s->ncopies);
+		id = xstrdup(ids.children[i]);
+		s->copies[s->ncopies++] = (struct found_copy){.bookie = id,
+		    .held = {.c = s->c,
+			.ledger_id = s->ledger_id,
+			.quorum = &s->checked->quorum,
+			.bookie = id}};
 	}
 	bk_node_fini(&ids);
 	return (status);

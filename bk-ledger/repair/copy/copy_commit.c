@@ -1,6 +1,7 @@
 /* copy_commit.c - verifies the new members, confirms the lock and writes the metadata. */
 #include "bk-ledger/repair/copy/copy_commit.h"
 
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "client/index/index_stamp.h"
 #include "meta/underrep/underrep.h"
@@ -33,8 +34,7 @@ record_lost(const struct copy_commit *k, struct bk_ledger_meta *m)
 static enum bk_status
 describe_new_copies(const struct copy_commit *k, struct bk_ledger_meta *m)
 {
-	if (bk_ledger_meta_copy(m, k->after) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(m, k->after));
 	if (m->state != BK_LEDGER_CLOSED)
 		m->last_entry = m->fragments[m->nfragments - 1].first_entry - 1;
 	m->state = BK_LEDGER_CLOSED;
@@ -110,8 +110,9 @@ static bool
 has_recorded_lost(const struct copy_commit *k, const struct bk_ledger_meta *m)
 {
 	struct bk_runs known = {0};
-	bool has_all = bk_lost_read(m, &known) == 0;
+	bool has_all = true;
 
+	xcheck(bk_lost_read(m, &known));
 	for (size_t i = 0; has_all && k->lost != NULL && i < k->lost->set.n;
 	     i++)
 		has_all = bk_runs_cover(&known, bk_runs_at(k->lost, i).first,
@@ -121,13 +122,12 @@ has_recorded_lost(const struct copy_commit *k, const struct bk_ledger_meta *m)
 }
 
 /* Exchange the affected ensembles of `m` for those of a copy of k->after. */
-static enum bk_status
+static void
 apply_new_members(const struct copy_commit *k, struct bk_ledger_meta *m)
 {
 	struct bk_ledger_meta copy;
 
-	if (bk_ledger_meta_copy(&copy, k->after) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(&copy, k->after));
 	for (size_t i = 0; i < copy.nfragments; i++) {
 		char **ensemble = copy.fragments[i].bookies;
 
@@ -140,7 +140,6 @@ apply_new_members(const struct copy_commit *k, struct bk_ledger_meta *m)
 	m->ensemble_size = k->after->ensemble_size;
 	m->write_quorum = k->after->write_quorum;
 	bk_ledger_meta_fini(&copy);
-	return (BK_OK);
 }
 
 static enum bk_update
@@ -155,8 +154,11 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 	else if (m->ensemble_size != k->before->ensemble_size ||
 	    !agrees(k, m, k->before))
 		*status = BK_EVERSION;
-	else if ((*status = apply_new_members(k, m)) == BK_OK)
+	else {
+		apply_new_members(k, m);
+		*status = BK_OK;
 		*status = record_lost(k, m);
+	}
 	return (*status == BK_OK ? BK_UPDATE_WRITE : BK_UPDATE_STOP);
 }
 

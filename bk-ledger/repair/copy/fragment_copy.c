@@ -8,6 +8,8 @@
  */
 #include "bk-ledger/repair/copy/fragment_copy_impl.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -246,13 +248,11 @@ enum bk_status
 fragment_copy_run(const struct fragment_copy_config *config,
     struct fragment_copy_result *result)
 {
-	struct fragment_copy *p = calloc(1, sizeof(*p));
+	struct fragment_copy *p = xcalloc(1, sizeof(*p));
 	enum bk_status status = BK_ENOMEM;
 
 	*result = (struct fragment_copy_result){.next = config->fragment->first,
 	    .entry = -1};
-	if (p == NULL)
-		return (BK_ENOMEM);
 	p->config = *config;
 	p->quorum = &config->checked->quorum;
 	p->env = config->c->env;
@@ -260,7 +260,8 @@ fragment_copy_run(const struct fragment_copy_config *config,
 	p->result = result;
 	if (config->rate_clock != NULL)
 		p->resume_at = *config->rate_clock;
-	if (copy_sources_init(p) == 0 && copy_targets_init(p) == 0)
+	copy_sources_init(p);
+	if (copy_targets_init(p) == 0)
 		status = copy_all(p);
 	copy_sources_fini(p);
 	copy_targets_fini(p);

@@ -4,6 +4,8 @@
  */
 #include "bk-ledger/repair/copy/fragment_copy_impl.h"
 
+#include "base/xalloc.h"
+
 #include <sys/param.h>
 
 /* Shorten *rest so that it ends before the next entry that the bookie may hold. */
@@ -46,9 +48,8 @@ copy_skip_gap(struct fragment_copy *p)
 		if (copy_is_other_source(p, &p->search.copies[i]))
 			status = end_before_held(p, &p->search.copies[i].held,
 			    &rest);
-	if (status == BK_OK && p->config.lose &&
-	    bk_runs_add(&p->result->lost, rest.first, rest.last) != 0)
-		status = BK_ENOMEM;
+	if (status == BK_OK && p->config.lose)
+		xcheck(bk_runs_add(&p->result->lost, rest.first, rest.last));
 	if (status != BK_OK) {
 		copy_fail(p, status);
 		return;

@@ -112,9 +112,8 @@ int64_t copy_next_needed(const struct fragment_copy *p, int64_t from);
 
 /* The functions below are in fragment_copy_read.c. */
 
-/* Prepare to read from the fragment's bookies. Return 0, or -1 if out of
- * memory. */
-int copy_sources_init(struct fragment_copy *p);
+/* Prepare to read from the fragment's bookies. */
+void copy_sources_init(struct fragment_copy *p);
 void copy_sources_fini(struct fragment_copy *p);
 /* Read entry p->next from the best source bookie. Return false if the read is
  * still pending or will be retried. Otherwise return true, and set *from to the

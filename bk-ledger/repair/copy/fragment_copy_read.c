@@ -7,6 +7,7 @@
  */
 #include "bk-ledger/repair/copy/fragment_copy_impl.h"
 
+#include "base/xalloc.h"
 #include "client/core/error_rank.h"
 
 #include <bsd/string.h>
@@ -216,8 +217,7 @@ give_up(struct fragment_copy *p, struct read_errors *e)
 		e->may_exist = true;
 	}
 	if (p->config.lose && !e->may_exist && !e->refused) {
-		if (bk_runs_add(&p->result->lost, p->next, p->next) != 0)
-			copy_fail(p, BK_ENOMEM);
+		xcheck(bk_runs_add(&p->result->lost, p->next, p->next));
 		return;
 	}
 	if (p->result->entry < 0) {
@@ -378,10 +378,10 @@ copy_scan_new(const struct fragment_copy *p, const char *bookie,
 	    .arg = arg,
 	};
 
-	return (bk_scan_new(&config));
+	return (xnonnull(bk_scan_new(&config)));
 }
 
-int
+void
 copy_sources_init(struct fragment_copy *p)
 {
 	const struct member_check *members = p->config.fragment->members;
@@ -403,10 +403,7 @@ copy_sources_init(struct fragment_copy *p)
 		assess_source(s);
 		s->scan =
 		    copy_scan_new(p, source_id(p, i), predict, source_ready, s);
-		if (s->scan == NULL)
-			return (-1);
 	}
-	return (0);
 }
 
 void

@@ -4,6 +4,7 @@
  */
 #include "bk-ledger/repair/copy/fragment_copy_impl.h"
 
+#include "base/xalloc.h"
 #include "client/core/lost.h"
 #include "meta/chain/index_nodes.h"
 
@@ -52,10 +53,10 @@ copy_search(struct fragment_copy *p)
 	    .delays = c->delays};
 	if ((status = replica_search_run(&p->search)) != BK_OK)
 		copy_fail(p, status);
-	else if ((p->unlisted = calloc(p->search.ncopies + 1,
-		      sizeof(*p->unlisted))) == NULL)
-		copy_fail(p, BK_ENOMEM);
-	for (size_t i = 0; p->unlisted != NULL && i < p->search.ncopies; i++)
+	else
+		p->unlisted =
+		    xcalloc(p->search.ncopies + 1, sizeof(*p->unlisted));
+	for (size_t i = 0; i < p->search.ncopies; i++)
 		if (p->search.copies[i].verdict == COPY_ACCEPTED)
 			p->unlisted[p->nunlisted++] =
 			    (struct unlisted_source){p, &p->search.copies[i],

@@ -7,6 +7,7 @@
  */
 #include "bk-ledger/repair/copy/fragment_copy_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/repair/copy/repair_space.h"
 
 #include "client/core/add/batch_add.h"
@@ -127,7 +128,7 @@ static void
 start_write(struct fragment_copy *p, struct copy_write *draft, int built)
 {
 	const struct bk_ledger_keys *keys = p->config.ledger;
-	struct copy_write *w = built == 0 ? malloc(sizeof(*w)) : NULL;
+	struct copy_write *w = built == 0 ? xmalloc(sizeof(*w)) : NULL;
 
 	if (w == NULL) {
 		bk_buf_fini(&draft->body);

@@ -4,6 +4,7 @@
 #include "bk-ledger/repair/copy/copy_commit.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "env/fiber.h"
 #include "meta/store/node.h"
 #include "meta/underrep/underrep.h"
@@ -138,8 +139,8 @@ propose(struct mover *v)
 	if (!bk_ledger_meta_needs_bookie(m, v->move->from) ||
 	    bk_ledger_meta_needs_bookie(m, v->move->to))
 		return (BK_EVERSION);
-	if (bk_ledger_meta_copy(&v->proposed, m) != 0 ||
-	    (v->move->all = replace_bookie(v->move, &v->proposed)) < 0)
+	xcheck(bk_ledger_meta_copy(&v->proposed, m));
+	if ((v->move->all = replace_bookie(v->move, &v->proposed)) < 0)
 		return (BK_ENOMEM);
 	return (BK_OK);
 }

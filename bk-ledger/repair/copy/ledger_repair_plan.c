@@ -17,6 +17,7 @@
  */
 #include "bk-ledger/repair/copy/ledger_repair_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/repair/copy/repair_space.h"
 
 #include "client/core/error_rank.h"
@@ -144,14 +145,10 @@ choose_open_action(struct ledger_repair *r, int position)
 		NOTHING);
 }
 
-static bool
+static void
 set_target(struct ledger_repair *r, int position, const char *id)
 {
-	if ((r->targets[position] = strdup(id)) == NULL) {
-		r->failure = BK_ENOMEM;
-		return (false);
-	}
-	return (true);
+	r->targets[position] = xstrdup(id);
 }
 
 /* Make the bookie `id` the target for this position if it has space for the
@@ -164,8 +161,7 @@ try_spare(struct ledger_repair *r, int position, const char *id,
 	char **target = &r->targets[position];
 
 	*rejected = NULL;
-	if (!set_target(r, position, id))
-		return (false);
+	set_target(r, position, id);
 	if (repair_space_reserve(r->c, *target,
 		repair_space_needed(r->c, r->ledger_id, r->found,
 		    ledger_repair_fragment(r)),
@@ -303,8 +299,8 @@ ledger_repair_plan(struct ledger_repair *r)
 			r->has_set_aside = true;
 			break;
 		case REFILL:
-			any =
-			    set_target(r, i, ledger_repair_member(r, i)) || any;
+			set_target(r, i, ledger_repair_member(r, i));
+			any = true;
 			break;
 		case REPLACE:
 			replace |= UINT64_C(1) << i;

@@ -9,6 +9,7 @@
 #include "bk-ledger/repair/copy/ledger_repair_impl.h"
 
 #include "base/array.h"
+#include "base/xalloc.h"
 #include "client/core/placement.h"
 
 #include <stdlib.h>
@@ -83,8 +84,9 @@ ledger_repair_draw_spare(const struct ledger_repair *r,
 			found = bk_placement_choose_spare(v, spares);
 		else
 			found = (spares[0] = bk_placement_fill(v)) != NULL;
-		if (found == 0 || (id = strdup(spares[0])) == NULL)
+		if (found == 0)
 			return (NULL);
+		id = xstrdup(spares[0]);
 		*has_other =
 		    found > 1 && !delays_lags(delays, spares[1], BK_UPLOAD);
 		if (!*has_other || draws == SPARE_DRAWS ||

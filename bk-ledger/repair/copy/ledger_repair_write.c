@@ -1,6 +1,7 @@
 /* ledger_repair_write.c - commits the copies that a repair has made, and reports them. */
 #include "bk-ledger/repair/copy/ledger_repair_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/repair/copy/copy_commit.h"
 
 enum bk_status
@@ -29,8 +30,7 @@ commit_fragment(struct ledger_repair *r)
 	enum bk_status status = BK_OK;
 	struct bk_ledger_meta after;
 
-	if (bk_ledger_meta_copy(&after, &r->found->meta) != 0)
-		return (BK_ENOMEM);
+	xcheck(bk_ledger_meta_copy(&after, &r->found->meta));
 	for (int i = 0; i < after.ensemble_size; i++)
 		if (r->targets[i] != NULL &&
 		    bk_ledger_meta_replace(&after, index, i, r->targets[i]) !=

@@ -1,6 +1,7 @@
 /* outages.c - tracks for how long each bookie has been down. */
 #include "bk-ledger/repair/copy/outages.h"
 
+#include "base/xalloc.h"
 #include "meta/bookie/registry.h"
 
 #include <stdlib.h>
@@ -50,30 +51,23 @@ note_registrations(struct outages *o)
 			o->bookies[i].since = bk_now(o->c->env);
 }
 
-static enum bk_status
+static void
 set_bookies(struct outages *o, const struct bk_node *cookies)
 {
 	struct outages next = *o;
 
 	next.n = 0;
-	next.bookies = calloc(cookies->nchildren + 1, sizeof(*next.bookies));
-	if (next.bookies == NULL)
-		return (BK_ENOMEM);
+	next.bookies = xcalloc(cookies->nchildren + 1, sizeof(*next.bookies));
 	for (size_t i = 0; i < cookies->nchildren; i++) {
 		const struct outage *old = find(o, cookies->children[i]);
 
 		next.bookies[i].since = old != NULL ? old->since : -1;
-		if ((next.bookies[i].id = strdup(cookies->children[i])) ==
-		    NULL) {
-			outages_fini(&next);
-			return (BK_ENOMEM);
-		}
+		next.bookies[i].id = xstrdup(cookies->children[i]);
 		next.n++;
 	}
 	outages_fini(o);
 	*o = next;
 	note_registrations(o);
-	return (BK_OK);
 }
 
 enum bk_status
@@ -83,8 +77,10 @@ outages_read(struct outages *o)
 	struct bk_node cookies;
 	enum bk_status status = bk_cookie_list(o->c->tree, &cookies);
 
-	if (status == BK_OK || status == BK_ENONODE)
-		status = set_bookies(o, &cookies);
+	if (status == BK_OK || status == BK_ENONODE) {
+		set_bookies(o, &cookies);
+		status = BK_OK;
+	}
 	bk_node_fini(&cookies);
 	o->outdated = status != BK_OK || o->updates != updates;
 	return (status);

@@ -1,6 +1,7 @@
 /* repair_space.c - compares the size of a fragment with the space of bookies. */
 #include "bk-ledger/repair/copy/repair_space.h"
 
+#include "base/xalloc.h"
 #include "env/fiber.h"
 
 #include <stdlib.h>
@@ -200,7 +201,8 @@ repair_space_reserve(struct bk_client *c, const char *bookie, int64_t bytes,
 	if (space <= bytes + reserved_on(c, bookie))
 		return (false);
 	/* Without memory for the reservation, the bookie's own limit applies. */
-	if (space < INT64_MAX && (r = malloc(sizeof(*r) + size)) != NULL) {
+	if (space < INT64_MAX) {
+		r = xmalloc(sizeof(*r) + size);
 		*r = (struct reservation){.client = c,
 		    .key = key,
 		    .bytes = bytes};

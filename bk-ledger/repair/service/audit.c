@@ -7,6 +7,7 @@
 #include "bk-ledger/repair/service/audit.h"
 
 #include "base/array.h"
+#include "base/xalloc.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/ledger/tree.h"
@@ -42,7 +43,7 @@ is_lost(const struct audit *a, const char *id)
 }
 
 /* List the ledger's lost bookies in *lost, which the caller frees. */
-static enum bk_status
+static void
 find_lost(const struct audit *a, const struct bk_ledger_meta *m,
     const char ***lost, size_t *n)
 {
@@ -54,12 +55,10 @@ find_lost(const struct audit *a, const struct bk_ledger_meta *m,
 
 			if (!is_lost(a, id) || bk_is_among(id, *lost, *n))
 				continue;
-			if (BK_ARRAY_GROW(*lost, *n) != 0)
-				return (BK_ENOMEM);
+			XARRAY_GROW(*lost, *n);
 			(*lost)[(*n)++] = id;
 		}
 	}
-	return (BK_OK);
 }
 
 static enum bk_status
@@ -67,9 +66,10 @@ mark_if_needed(struct audit *a, int64_t id, const struct bk_ledger_meta *m)
 {
 	const char **lost = NULL;
 	size_t n = 0;
-	enum bk_status status = find_lost(a, m, &lost, &n);
+	enum bk_status status = BK_OK;
 
-	if (status == BK_OK && n > 0) {
+	find_lost(a, m, &lost, &n);
+	if (n > 0) {
 		status =
 		    bk_underrep_mark(a->tree, id, lost, n, a->options->now_ms);
 		/* A corrupt or oversized mark counts too, and is left for the

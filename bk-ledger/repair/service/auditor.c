@@ -9,6 +9,7 @@
  */
 #include "bk-ledger/repair/service/auditor.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/repair/service/full_check.h"
 
 #include "env/fiber.h"
@@ -327,10 +328,8 @@ struct auditor *
 auditor_new(struct bk_client *c, const struct auditor_options *options,
     const struct auditor_events *events, void *arg)
 {
-	struct auditor *a = calloc(1, sizeof(*a));
+	struct auditor *a = xcalloc(1, sizeof(*a));
 
-	if (a == NULL)
-		return (NULL);
 	a->c = c;
 	a->options = options;
 	a->events = events;

@@ -16,6 +16,7 @@
 #include "base/array.h"
 #include "base/lower_bound.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "env/log_ratelimit.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/store/node.h"
@@ -202,10 +203,7 @@ list_ledgers(struct refill *r)
 
 	if (status != BK_OK)
 		return (status);
-	if ((needs = calloc(n + 1, sizeof(*needs))) == NULL) {
-		free(ids);
-		return (BK_ENOMEM);
-	}
+	needs = xcalloc(n + 1, sizeof(*needs));
 	for (size_t i = 0, old = 0; i < n; i++) {
 		while (old < r->n && r->ids[old] < ids[i])
 			old++;
@@ -317,10 +315,8 @@ run_passes(void *arg)
 struct refill *
 refill_new(struct bk_client *c, const struct refill_options *options)
 {
-	struct refill *r = calloc(1, sizeof(*r));
+	struct refill *r = xcalloc(1, sizeof(*r));
 
-	if (r == NULL)
-		return (NULL);
 	r->c = c;
 	r->options = *options;
 	r->oldest_ms = bk_wall_ms() - HISTORY_MS;

@@ -9,6 +9,7 @@
 #include "bk-ledger/repair/service/repair_worker.h"
 
 #include "base/backoff.h"
+#include "base/xalloc.h"
 #include "meta/bookie/admin_cmd.h"
 #include "meta/underrep/underrep.h"
 
@@ -336,11 +337,9 @@ repair_worker_new(struct bk_client *c,
     const struct repair_worker_options *options,
     const struct repair_worker_events *events, void *arg)
 {
-	struct repair_worker *w = calloc(1, sizeof(*w));
+	struct repair_worker *w = xcalloc(1, sizeof(*w));
 
 	assert(options->jobs > 0 && options->jobs <= REPAIR_WORKER_JOBS_MAX);
-	if (w == NULL)
-		return (NULL);
 	w->c = c;
 	w->options = *options;
 	w->events = events;

@@ -49,7 +49,7 @@ world_init(struct world *w)
 	require(bk_ledger_update(w->st.tree, LEDGER, add_keys, &w->st, &m,
 	    &version));
 	bk_ledger_meta_fini(&m);
-	require(staging_append(&w->st, LEDGER));
+	staging_append(&w->st, LEDGER);
 }
 
 /* Like a second import, remove the remains of the first unless the log exists. */
