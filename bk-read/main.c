@@ -10,6 +10,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "connect/operand.h"
@@ -142,7 +143,7 @@ read_sources(struct sources *all)
 		    check_source(&all->items[i]->select));
 		all->run.stop |= all->run.status != EX_OK;
 	}
-	all->run.progress = bk_progress_new(all->run.s->loop, &work);
+	all->run.progress = xnonnull(bk_progress_new(all->run.s->loop, &work));
 	while (!all->complete && !all->run.stop &&
 	    (all->run.n > 0 || o->discovers))
 		read_next_sources(all);
@@ -213,7 +214,8 @@ on_store_failed(void *arg, enum bk_status status)
 	run_stop(run);
 }
 
-/* In a tally or on a terminal, looks for the keys of -o. Returns false when out of memory. */
+/* In a tally or on a terminal, looks for the keys of -o. Returns false when out of
+ * memory. */
 static bool
 survey_format_keys(struct run *run)
 {
@@ -228,7 +230,8 @@ survey_format_keys(struct run *run)
 	return (run->format_keys != NULL);
 }
 
-/* Prepares the search threads, if there is work for them. Returns false when out of memory. */
+/* Prepares the search threads, if there is work for them. Returns false when out of
+ * memory. */
 static bool
 create_sieve(struct sources *all)
 {
@@ -237,8 +240,8 @@ create_sieve(struct sources *all)
 	if (subtotals_apply(run->o))
 		run->sieve = subtotals_sieve(run, &all->printer.counter);
 	else if (run->o->matcher != NULL)
-		run->sieve =
-		    bk_sieve_new(run->s->loop, &matcher_ops, run->o->matcher);
+		run->sieve = xnonnull(
+		    bk_sieve_new(run->s->loop, &matcher_ops, run->o->matcher));
 	else
 		return (true);
 	return (run->sieve != NULL);
@@ -257,9 +260,8 @@ prepare(struct sources *all)
 	all->run.left = o->count;
 	all->run.stop = reads_nothing(o);
 	all->printer.round =
-	    bk_timer_new(all->run.s->loop, resume_printing, all);
-	if (all->printer.round == NULL || !survey_format_keys(&all->run) ||
-	    !create_sieve(all))
+	    xnonnull(bk_timer_new(all->run.s->loop, resume_printing, all));
+	if (!survey_format_keys(&all->run) || !create_sieve(all))
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	/* A search can be silent for long, so its progress appears between the matches. */
 	all->printer.shares_terminal = (o->matcher != NULL || o->tally) &&
@@ -267,9 +269,8 @@ prepare(struct sources *all)
 	if ((code = sources_list(all)) != EX_OK ||
 	    (code = before_look_up(&all->run)) != EX_OK)
 		return (code);
-	if (o->merge && all->run.concurrent > 1 &&
-	    (all->merge = merge_new(&all->printer)) == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+	if (o->merge && all->run.concurrent > 1)
+		all->merge = merge_new(&all->printer);
 	return (EX_OK);
 }
 

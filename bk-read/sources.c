@@ -6,8 +6,8 @@
  */
 #include "bk-read/sources.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-read/select/ahead.h"
 #include "bk-read/select/parts.h"
 #include "bk-read/select/walk.h"
@@ -85,9 +85,8 @@ add_source(struct sources *all, const char *source)
 	size_t size = strlen(source) + 1;
 	struct pipeline *p;
 
-	if (BK_ARRAY_GROW(all->items, all->run.n) != 0 ||
-	    (p = calloc(1, sizeof(*p) + size)) == NULL)
-		return (NULL);
+	XARRAY_GROW(all->items, all->run.n);
+	p = xcalloc(1, sizeof(*p) + size);
 	init_pipeline(p, all, memcpy(p + 1, source, size));
 	all->items[all->run.n++] = p;
 	if (all->run.o->follow || all->run.o->merge)
@@ -157,12 +156,8 @@ start_source(struct pipeline *p)
 {
 	struct sources *all = p->all;
 
-	if (!all->run.stop && all->merge != NULL &&
-	    !merge_join(all->merge, merge_stage(p))) {
-		all->run.status =
-		    bk_runtime_fail(BK_ENOMEM, "%s", p->select.source.name);
-		run_stop(&all->run);
-	}
+	if (!all->run.stop && all->merge != NULL)
+		merge_join(all->merge, merge_stage(p));
 	p->select.start_part = start_part;
 	p->select.start_part_arg = p;
 	if (!all->run.stop)
@@ -302,7 +297,7 @@ static int
 add_matches(struct sources *all)
 {
 	const struct options *o = all->run.o;
-	struct listing l = {all->finder, .used = calloc(o->npatterns, 1)};
+	struct listing l = {all->finder, .used = xcalloc(o->npatterns, 1)};
 	int64_t began = bk_clock_now();
 	enum bk_status status = l.used != NULL ? list_matches(&l) : BK_ENOMEM;
 
@@ -390,8 +385,7 @@ sources_list(struct sources *all)
 			return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	if (o->npatterns == 0)
 		return (EX_OK);
-	if ((all->finder = calloc(1, sizeof(*all->finder))) == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+	all->finder = xcalloc(1, sizeof(*all->finder));
 	init_pipeline(all->finder, all, o->patterns[0]);
 	return (add_matches(all));
 }

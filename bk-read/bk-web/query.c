@@ -6,7 +6,7 @@
  */
 #include "bk-read/bk-web/query.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "connect/operand.h"
 
 #include <assert.h>
@@ -70,8 +70,7 @@ add_argument(struct query *q, const char *format, ...)
 	char *argument;
 	int length;
 
-	if (BK_ARRAY_RESERVE(q->argv, q->capacity, q->argc + 2) == -1)
-		return (QUERY_NO_MEMORY);
+	XARRAY_RESERVE(q->argv, q->capacity, q->argc + 2);
 	va_start(ap, format);
 	length = vasprintf(&argument, format, ap);
 	va_end(ap);

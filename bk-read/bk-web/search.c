@@ -6,6 +6,7 @@
  */
 #include "bk-read/bk-web/search.h"
 
+#include "base/xalloc.h"
 #include "bk-read/bk-web/child.h"
 #include "format/json.h"
 
@@ -232,7 +233,8 @@ on_sent(struct evhttp_connection *, void *arg)
 	watch_pipes(arg, BK_READABLE);
 }
 
-/* Pass on the lines that end in the last `added` bytes. Return NULL, or why the search must end. */
+/* Pass on the lines that end in the last `added` bytes. Return NULL, or why the search
+ * must end. */
 static const char *
 take_lines(struct pipe *p, size_t added)
 {
@@ -256,11 +258,9 @@ take_lines(struct pipe *p, size_t added)
 static const char *
 read_pipe(struct pipe *p)
 {
-	uint8_t *space = bk_buf_reserve(&p->pending, READ_SIZE);
+	uint8_t *space = xbuf_reserve(&p->pending, READ_SIZE);
 	ssize_t n;
 
-	if (space == nullptr)
-		return (no_memory);
 	if ((n = read(p->fd, space, READ_SIZE)) == -1)
 		return (errno == EAGAIN || errno == EINTR ?
 			nullptr :
@@ -304,20 +304,17 @@ int
 searches_start(struct searches *all, const struct query *q,
     struct evhttp_request *req)
 {
-	struct search *s = calloc(1, sizeof(*s));
+	struct search *s = xcalloc(1, sizeof(*s));
 	struct child child;
 	int error = ENOMEM;
 
-	if (s == NULL)
-		return (-1);
 	s->all = all;
 	s->output = (struct pipe){.fd = -1, .add_lines = add_output};
 	s->errors = (struct pipe){.fd = -1, .add_lines = add_errors};
 	LIST_INSERT_HEAD(&all->list, s, link);
 	all->count++;
-	if ((s->unsent = evbuffer_new()) == nullptr ||
-	    (s->kill = bk_timer_new(all->loop, on_kill, s)) == nullptr)
-		goto fail;
+	s->unsent = xnonnull(evbuffer_new());
+	s->kill = xnonnull(bk_timer_new(all->loop, on_kill, s));
 	if (child_start(&child, q) == -1) {
 		error = errno;
 		goto fail;
@@ -345,10 +342,8 @@ searches_count(const struct searches *all)
 struct searches *
 searches_new(struct bk_loop *loop, struct bk_http_server *http)
 {
-	struct searches *all = calloc(1, sizeof(*all));
+	struct searches *all = xcalloc(1, sizeof(*all));
 
-	if (all == NULL)
-		return (nullptr);
 	all->loop = loop;
 	all->http = http;
 	all->child_ended = bk_signal_new(loop, SIGCHLD, on_child_ended, all);

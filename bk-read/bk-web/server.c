@@ -2,6 +2,7 @@
 #include "bk-read/bk-web/server.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-read/bk-web/files.h"
 #include "bk-read/bk-web/search.h"
 
@@ -186,8 +187,8 @@ serve(struct server *s)
 	    .arg = s};
 	int status = EX_OK;
 
-	if ((s->http = bk_http_server_new(s->loop, &config)) == nullptr ||
-	    (s->searches = searches_new(s->loop, s->http)) == nullptr) {
+	s->http = xnonnull(bk_http_server_new(s->loop, &config));
+	if ((s->searches = searches_new(s->loop, s->http)) == nullptr) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		status = EX_OSERR;
 	} else {

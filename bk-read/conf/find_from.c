@@ -1,10 +1,10 @@
 /* find_from.c - reads the texts to search for from files. */
 #include "bk-read/conf/find_from.h"
 
-#include "base/array.h"
 #include "base/file/access_error.h"
 #include "base/log/log.h"
 #include "base/text/text.h"
+#include "base/xalloc.h"
 #include "connect/runtime.h"
 
 #include <ctype.h>
@@ -38,8 +38,7 @@ add_line(const char *path, unsigned number, const char *line, bool *has_warned)
 {
 	size_t size = strlen(line) + 1;
 
-	if (BK_ARRAY_RESERVE(texts, texts_capacity, texts_size + size) != 0)
-		exit(bk_runtime_fail(BK_ENOMEM, "%s", path));
+	XARRAY_RESERVE(texts, texts_capacity, texts_size + size);
 	memcpy(texts + texts_size, line, size);
 	texts_size += size;
 	lines.n++;
@@ -110,8 +109,7 @@ find_from_read(struct bk_opt_list paths)
 		bk_log(BK_LOG_WARNING,
 		    "option --find-from: %s has no text to search for",
 		    paths.values[0]);
-	if ((lines.values = calloc(lines.n + 1, sizeof(*lines.values))) == NULL)
-		exit(bk_runtime_fail(BK_ENOMEM, "--find-from"));
+	lines.values = xcalloc(lines.n + 1, sizeof(*lines.values));
 	for (size_t i = 0, at = 0; i < lines.n; i++) {
 		lines.values[i] = texts + at;
 		at += strlen(lines.values[i]) + 1;

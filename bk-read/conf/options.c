@@ -1,9 +1,9 @@
 /* options.c - parses and validates the command line of bk-read. */
 #include "bk-read/conf/options.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-read/conf/find_from.h"
 #include "config/keys/keyring_file.h"
 #include "config/keys/password.h"
@@ -219,8 +219,7 @@ parse_before(struct options *o)
 	if (o->follow || given.cursor != NULL || o->recover)
 		bk_usage(
 		    "--before cannot be used with -f, -F, --cursor or --recover");
-	if ((o->ends = calloc(n, sizeof(*o->ends))) == NULL)
-		exit(bk_runtime_fail(BK_ENOMEM, "--before"));
+	o->ends = xcalloc(n, sizeof(*o->ends));
 	for (size_t i = 0; i < n; i++)
 		o->ends[i].at =
 		    parse_position("before", given.before.values[i]);
@@ -324,8 +323,7 @@ has_framing(void)
 static void
 add_key(struct bk_opt_list *keys, const char *key)
 {
-	if (BK_ARRAY_GROW(keys->values, keys->n) == -1)
-		exit(bk_runtime_fail(BK_ENOMEM, "%s", "search"));
+	XARRAY_GROW(keys->values, keys->n);
 	keys->values[keys->n++] = key;
 }
 

@@ -1,6 +1,7 @@
 /* condition.c - parses a condition of --where, and applies it to a value. */
 #include "bk-read/fields/condition.h"
 
+#include "base/xalloc.h"
 #include "bk-read/fields/span.h"
 #include "bk-read/fields/spelling.h"
 #include "bk-read/match/literal.h"
@@ -55,21 +56,19 @@ unescape_pattern(struct bk_bytes text, uint8_t *out)
 	return (n);
 }
 
-static bool
+static void
 set_value(struct condition *c, const char *text)
 {
 	struct bk_bytes value = trim_blanks(text, text + strlen(text));
 	const uint8_t *end = value.data + value.len;
-	uint8_t *out = calloc(value.len + 1, 1);
+	uint8_t *out = xcalloc(value.len + 1, 1);
 
-	if (out == NULL)
-		return (false);
 	c->value.data = out;
 	c->is_quoted = *value.data == '"';
 	if (!c->is_quoted) {
 		memcpy(out, value.data, value.len);
 		c->value.len = value.len;
-		return (true);
+		return;
 	}
 	if (bk_json_string_end(value.data, end) != end - 1)
 		bk_opt_invalid(c->option, c->text,
@@ -79,7 +78,6 @@ set_value(struct condition *c, const char *text)
 		c->value.len = unescape_pattern(value, out);
 	else
 		c->value.len = bk_logfmt_unescape(value, out);
-	return (true);
 }
 
 bool
@@ -95,10 +93,11 @@ condition_init(struct condition *c, const char *option, const char *text,
 		bk_opt_invalid(option, text, "has no key before its operator");
 	spelling_check(option, text, at);
 	*c = (struct condition){option, text,
-	    strndup((const char *)key.data, key.len), sign->kind, sign->accepts,
-	    .ignore_case = ignore_case};
-	if (c->key == NULL || !set_value(c, value))
+	    xstrndup((const char *)key.data, key.len), sign->kind,
+	    sign->accepts, .ignore_case = ignore_case};
+	if (c->key == NULL)
 		return (false);
+	set_value(c, value);
 	value = (const char *)c->value.data;
 	if (c->kind == COMPARES_NUMBER &&
 	    amount_parse(c->value, &c->limit) == AMOUNT_NONE)

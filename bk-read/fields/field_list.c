@@ -6,6 +6,7 @@
  */
 #include "bk-read/fields/field_list.h"
 
+#include "base/xalloc.h"
 #include "bk-read/fields/fields_impl.h"
 #include "format/json.h"
 
@@ -14,7 +15,8 @@
 constexpr size_t NAMES_MAX = 256;
 constexpr size_t NAME_BYTES = 255;
 constexpr size_t VALUE_BYTES = 64 * 1024;
-/* Each part of each name may cost a scan of the entry. This limits the bytes of all scans. */
+/* Each part of each name may cost a scan of the entry. This limits the bytes of all
+ * scans. */
 constexpr size_t SCAN_BYTES = 256 * 1024 * 1024;
 
 struct names {
@@ -36,7 +38,8 @@ struct field_list {
 	struct bk_buf member_name;
 };
 
-/* Returns whether --where and %{KEY} would take the name for a key, and JSON can hold it. */
+/* Returns whether --where and %{KEY} would take the name for a key, and JSON can hold
+ * it. */
 static bool
 is_usable(struct bk_bytes name)
 {
@@ -157,10 +160,9 @@ field_list_new(const struct field_options *o)
 {
 	/* While this key is missing, the scanner goes through all sources of fields. */
 	static const char *const absent = "=\n\xff";
-	struct field_list *l = calloc(1, sizeof(*l));
+	struct field_list *l = xcalloc(1, sizeof(*l));
 
-	if (l == nullptr ||
-	    (l->scanner = fields_new(o, &absent, 1)) == nullptr) {
+	if ((l->scanner = fields_new(o, &absent, 1)) == nullptr) {
 		free(l);
 		return (nullptr);
 	}
@@ -227,8 +229,8 @@ put_object(struct field_list *l, const struct bk_bytes *values, bool is_base64,
     struct bk_buf *out)
 {
 	auto put_value = is_base64 ? bk_json_base64 : bk_json_string;
-	bool ok =
-	    bk_buf_printf(out, "\"fields%s\":{", is_base64 ? "_b64" : "") == 0;
+	bool ok = true;
+	xbuf_printf(out, "\"fields%s\":{", is_base64 ? "_b64" : "");
 	int nothers = 0;
 
 	for (size_t i = 0, n = 0; ok && i < l->found.n; i++) {
@@ -245,7 +247,11 @@ put_object(struct field_list *l, const struct bk_bytes *values, bool is_base64,
 			    bk_buf_put_u8(out, ':') == 0 &&
 			    put_value(out, values[i]) == 0;
 	}
-	return (ok && bk_buf_put(out, "},", 2) == 0 ? nothers : -1);
+	if (ok) {
+		xbuf_put(out, "},", 2);
+		return (nothers);
+	}
+	return (-1);
 }
 
 int
@@ -264,7 +270,7 @@ field_list_put(struct field_list *l, struct bk_bytes payload,
 	    (nbinary = put_object(l, values, false, out)) == -1 ||
 	    (nbinary > 0 && put_object(l, values, true, out) == -1))
 		return (-1);
-	return (l->has_omitted ?
-		bk_buf_printf(out, "\"fields_omitted\":true,") :
-		0);
+	if (l->has_omitted)
+		xbuf_printf(out, "\"fields_omitted\":true,");
+	return (0);
 }

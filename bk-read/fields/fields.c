@@ -7,6 +7,7 @@
 
 #include "base/text/prefix.h"
 #include "base/text/text.h"
+#include "base/xalloc.h"
 #include "bk-read/fields/priority.h"
 #include "format/journal_json.h"
 
@@ -40,13 +41,11 @@ fields_free(struct fields *f)
 struct fields *
 fields_new(const struct field_options *o, const char *const *keys, size_t n)
 {
-	struct fields *f = malloc(sizeof(*f));
+	struct fields *f = xmalloc(sizeof(*f));
 
-	if (f == NULL)
-		return (NULL);
-	*f = (struct fields){o, calloc(n, sizeof(*f->keys)),
-	    calloc(n, sizeof(*f->values)), n,
-	    .expressions = calloc(o->grep.n + 1, sizeof(*f->expressions))};
+	*f = (struct fields){o, xcalloc(n, sizeof(*f->keys)),
+	    xcalloc(n, sizeof(*f->values)), n,
+	    .expressions = xcalloc(o->grep.n + 1, sizeof(*f->expressions))};
 	if (f->keys == NULL || f->values == NULL || f->expressions == NULL) {
 		fields_free(f);
 		return (NULL);
@@ -131,8 +130,7 @@ decode_array(struct fields *f, struct key *k, bool is_journal)
 	if (!is_decoded)
 		return (value);
 	/* The journal stores a text with raw colour codes as an array of bytes. */
-	return (envelope_remove_colours(value, &k->without_colours,
-	    &f->lacks_memory));
+	return (envelope_remove_colours(value, &k->without_colours));
 }
 
 static inline struct bk_bytes
@@ -267,8 +265,8 @@ message_line(struct fields *f, struct bk_bytes entry)
 	if (message.data == NULL)
 		return (message);
 	message = decode_json(f, message, &f->message, true);
-	return (first_line(envelope_remove_colours(message, &f->plain_message,
-	    &f->lacks_memory)));
+	return (
+	    first_line(envelope_remove_colours(message, &f->plain_message)));
 }
 
 static void
@@ -304,8 +302,7 @@ read_text(struct fields *f, struct bk_bytes text)
 const struct bk_bytes *
 fields_read(struct fields *f, struct bk_bytes payload, const char **failure)
 {
-	struct bk_bytes text =
-	    envelope_remove(&f->envelope, payload, &f->lacks_memory);
+	struct bk_bytes text = envelope_remove(&f->envelope, payload);
 	bool has_failed;
 
 	f->missing = f->n;
@@ -318,13 +315,11 @@ fields_read(struct fields *f, struct bk_bytes payload, const char **failure)
 		groups_read(f, text, payload);
 	if (f->missing > 0)
 		read_text(f, text);
-	if (f->lacks_memory)
-		f->failure = "out of memory";
-	has_failed = f->lacks_memory || (f->failure != NULL && failure != NULL);
-	if (has_failed && failure != NULL)
+	has_failed = f->failure != NULL && failure != NULL;
+	if (has_failed)
 		*failure = f->failure;
 	f->failure = NULL;
-	f->lacks_memory = f->has_leader_scanned = false;
+	f->has_leader_scanned = false;
 	return (has_failed ? NULL : f->values);
 }
 

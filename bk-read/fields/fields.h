@@ -21,8 +21,7 @@ void fields_free(struct fields *f); /* Accepts NULL. */
 
 /* Returns the value of each key, with NULL data if it is absent. The values are valid until
  * the next call. After a failure, returns NULL with the reason in *failure. If `failure` is
- * NULL, an expression that cannot search the entry just sets no key, so that only a lack of
- * memory is a failure. */
+ * NULL, an expression that cannot search the entry just sets no key. */
 const struct bk_bytes *fields_read(struct fields *f, struct bk_bytes payload,
     const char **failure);
 /* Returns whether the key with this index is also the name of a group of --grep. */

@@ -2,6 +2,7 @@
 #ifndef READ_FIELDS_IMPL_H
 #define READ_FIELDS_IMPL_H
 
+#include "base/xalloc.h"
 #include "bk-read/fields/access_line.h"
 #include "bk-read/fields/fields.h"
 #include "bk-read/fields/span.h"
@@ -90,7 +91,6 @@ struct fields {
 	/* The space for decoded names, a member of an array, and the journal's MESSAGE. */
 	struct bk_buf member_name, pair_name, member, message, plain_message;
 	struct short_format short_format;
-	bool lacks_memory;
 	const char *failure; /* Why an expression could not search the entry. */
 	fields_key_fn *watcher;
 	/* Unless it is NULL, it gets each object's text and the key of its pair, or none. */
@@ -127,13 +127,9 @@ struct bk_bytes json_member(struct fields *f, struct bk_bytes object,
 void pairs_read(struct fields *f, const uint8_t *limit);
 
 static inline uint8_t *
-reserve(struct fields *f, struct bk_buf *b, size_t len)
+reserve(struct fields *, struct bk_buf *b, size_t len)
 {
-	uint8_t *space = bk_buf_reserve(b, len + 1);
-
-	if (space == NULL)
-		f->lacks_memory = true;
-	return (space);
+	return (xbuf_reserve(b, len + 1));
 }
 
 /* Returns the text without escapes. It is in `space` if it had any. */

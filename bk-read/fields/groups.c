@@ -29,11 +29,8 @@ groups_read(struct fields *f, struct bk_bytes text, struct bk_bytes payload)
 	    short_convert(&f->short_format, payload, &forms[0]) :
 	    SHORT_FOREIGN;
 
-	if (converted == SHORT_NO_MEMORY)
-		f->lacks_memory = true;
 	if (converted == SHORT_FOREIGN)
-		forms[0] =
-		    envelope_remove_crs(&f->envelope, text, &f->lacks_memory);
+		forms[0] = envelope_remove_crs(&f->envelope, text);
 	for (size_t i = 0; i < f->nexpressions; i++) {
 		struct expression *e = &f->expressions[i];
 		size_t nforms = bk_bytes_equal(forms[0], forms[1]) ? 1 : 2;

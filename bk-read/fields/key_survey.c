@@ -2,6 +2,7 @@
 #include "bk-read/fields/key_survey.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 
@@ -29,10 +30,10 @@ note_name(void *arg, struct bk_bytes key)
 	if (before > NAMES_BYTES || key.len > NAME_BYTES ||
 	    (before > 0 && s->nentries > LISTED_ENTRIES))
 		return;
-	if (bk_buf_put_u8(names, ' ') == -1 ||
-	    bk_put_escaped(names, key) == -1 ||
-	    bk_buf_put_u8(names, ',') == -1 ||
-	    memmem(names->data, before, names->data + before,
+	xbuf_put_u8(names, ' ');
+	xcheck(bk_put_escaped(names, key));
+	xbuf_put_u8(names, ',');
+	if (memmem(names->data, before, names->data + before,
 		names->end - before) != NULL)
 		names->end = before;
 }
@@ -48,10 +49,8 @@ mark_seen(struct key_survey *s, size_t key)
 struct key_survey *
 key_survey_new(const struct field_options *o, const char *const *keys, size_t n)
 {
-	struct key_survey *s = calloc(1, sizeof(*s) + n * sizeof(bool));
+	struct key_survey *s = xcalloc(1, sizeof(*s) + n * sizeof(bool));
 
-	if (s == NULL)
-		return (NULL);
 	*s = (struct key_survey){keys, n, n, .fields = fields_new(o, keys, n)};
 	if (s->fields == NULL) {
 		free(s);

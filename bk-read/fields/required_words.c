@@ -13,8 +13,8 @@
  */
 #include "bk-read/fields/required_words.h"
 
-#include "base/array.h"
 #include "base/text/prefix.h"
+#include "base/xalloc.h"
 #include "bk-read/fields/span.h"
 #include "bk-read/match/literal.h"
 #include "client/index/word_escapes.h"
@@ -42,40 +42,36 @@ is_in_word(uint8_t c)
 }
 
 /* Adds the triple that the last three words form. */
-static bool
+static void
 add_triple(struct required_words *w)
 {
 	struct bk_bytes last = w->words[w->nwords - 1];
 
-	if (BK_ARRAY_GROW(w->triples, w->ntriples) == -1)
-		return (false);
+	XARRAY_GROW(w->triples, w->ntriples);
 	w->triples[w->ntriples++] =
 	    between(w->words[w->nwords - 3].data, last.data + last.len);
-	return (true);
 }
 
 /* With `joins`, the word follows the previous one and a dot. */
-static bool
+static void
 add_word(struct required_words *w, struct bk_bytes word, bool joins)
 {
 	int len = (int)word.len;
 
-	if (BK_ARRAY_GROW(w->words, w->nwords) == -1)
-		return (false);
+	XARRAY_GROW(w->words, w->nwords);
 	w->words[w->nwords++] = word;
 	if (word.len > w->longest.len)
 		w->longest = word;
-	if (bk_buf_printf(&w->spellings[0], "%c%.*s", joins ? '.' : ' ', len,
-		word.data) == -1)
-		return (false);
+	xbuf_printf(&w->spellings[0], "%c%.*s", joins ? '.' : ' ', len,
+	    word.data);
 	if (!joins)
-		return (true);
+		return;
 	w->ndots++;
-	return (bk_buf_printf(&w->spellings[w->ndots], ESCAPED_DOT "%.*s", len,
-		    word.data) != -1);
+	xbuf_printf(&w->spellings[w->ndots], ESCAPED_DOT "%.*s", len,
+	    word.data);
 }
 
-bool
+void
 required_words_add(struct required_words *w, struct bk_bytes value)
 {
 	const uint8_t *p = value.data, *end = p + value.len;
@@ -91,16 +87,15 @@ required_words_add(struct required_words *w, struct bk_bytes value)
 
 		for (; is_in_word(*p); p++)
 			word.len++;
-		if (is_usable && word.len > 0 && !add_word(w, word, joins))
-			return (false);
+		if (is_usable && word.len > 0)
+			add_word(w, word, joins);
 		njoined = joins ? njoined + 1 : 1;
-		if (njoined >= 3 && !add_triple(w))
-			return (false);
+		if (njoined >= 3)
+			add_triple(w);
 		follows_number = is_usable && isdigit(*word.data);
 	}
 	for (size_t i = 0; i <= w->ndots; i++)
 		w->alternatives[i] = bk_buf_content(&w->spellings[i]);
-	return (true);
 }
 
 /* Skips to the longest word, or to a newline, because a container runtime may have cut that
@@ -142,7 +137,8 @@ required_words_occur(const struct required_words *w, struct bk_bytes text)
 	return (true);
 }
 
-/* Returns whether the index finds the triples in a text, or an escaped dot in their place. */
+/* Returns whether the index finds the triples in a text, or an escaped dot in their
+ * place. */
 static bool
 has_triples(const struct required_words *w, struct bk_bytes text)
 {

@@ -1,4 +1,5 @@
-/* required_words.h - the words that each match of the "=" conditions of --where contains. */
+/* required_words.h - the words that each match of the "=" conditions of --where
+ * contains. */
 #ifndef READ_REQUIRED_WORDS_H
 #define READ_REQUIRED_WORDS_H
 
@@ -22,9 +23,9 @@ struct required_words {
 };
 
 void required_words_fini(struct required_words *w);
-/* Adds the words of a value that the index is sure to have. The value is not copied, and a
- * NUL must follow it. Returns false when out of memory. */
-bool required_words_add(struct required_words *w, struct bk_bytes value);
+/* Adds the words of a value that the index is sure to have. The value is not copied,
+ * and a NUL must follow it. */
+void required_words_add(struct required_words *w, struct bk_bytes value);
 /* See the operation `skip` of a sieve. */
 size_t required_words_skip(const struct required_words *w,
     struct bk_bytes text);

@@ -1,7 +1,9 @@
-/* skipped_values.c - keeps an example of the skipped values, and chooses a remedy for it. */
+/* skipped_values.c - keeps an example of the skipped values, and chooses a remedy for
+ * it. */
 #include "bk-read/fields/skipped_values.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 
 #include <inttypes.h>
@@ -26,7 +28,7 @@ skipped_values_add(struct skipped_values *s, struct bk_bytes value)
 		return (false);
 	s->kind = amount_parse(value, &amount);
 	value.len = MIN(value.len, EXAMPLE_MAX);
-	(void)bk_put_escaped(&s->example, value);
+	xcheck(bk_put_escaped(&s->example, value));
 	return (true);
 }
 
@@ -36,8 +38,7 @@ skipped_values_join(struct skipped_values *s,
 {
 	if (s->count == 0 && later->count > 0) {
 		s->kind = later->kind;
-		(void)bk_buf_put(&s->example, later->example.data,
-		    later->example.end);
+		xbuf_put(&s->example, later->example.data, later->example.end);
 	}
 	s->count += later->count;
 }

@@ -1,7 +1,9 @@
-/* spelling.c - detects wrong operators, single quotes, and conditions joined by "or" or "and". */
+/* spelling.c - detects wrong operators, single quotes, and conditions joined by "or"
+ * or "and". */
 #include "bk-read/fields/spelling.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "bk-read/fields/number.h"
 #include "bk-read/fields/span.h"
 #include "bk-read/fields/value_forms.h"
@@ -119,13 +121,13 @@ const char *
 spelling_quote(struct bk_buf *b)
 {
 	struct bk_buf word = {0};
-	bool ok = bk_buf_put_u8(b, '\0') == 0 &&
-	    bk_put_shell_word(&word, (const char *)bk_buf_head(b)) == 0 &&
-	    bk_buf_put_u8(&word, '\0') == 0;
 
+	xbuf_put_u8(b, '\0');
+	xcheck(bk_put_shell_word(&word, (const char *)bk_buf_head(b)));
+	xbuf_put_u8(&word, '\0');
 	bk_buf_fini(b);
 	*b = word;
-	return (ok ? (const char *)bk_buf_head(b) : "...");
+	return ((const char *)bk_buf_head(b));
 }
 
 /* Returns whether the text after "=<" or "=>" is something that can be compared. */
@@ -157,7 +159,7 @@ check_operator(const char *option, const char *text, size_t at)
 			return;
 		correction = "=";
 	}
-	(void)bk_buf_printf(&b, "%.*s%s%s", (int)at, text, correction, value);
+	xbuf_printf(&b, "%.*s%s%s", (int)at, text, correction, value);
 	bk_usage("option --%s: '%s': the operator is %s, not %s; write %s, %s",
 	    option, text, correction, wrong->text, spelling_quote(&b),
 	    OR_QUOTE);
@@ -173,22 +175,22 @@ refuse_joined(const char *option, const char *text)
 	struct bk_bytes key = take_clause(&(const char *){text}).key;
 	bool lists_values = true;
 
-	(void)bk_buf_printf(&pattern, "%.*s~^(", (int)key.len, key.data);
+	xbuf_printf(&pattern, "%.*s~^(", (int)key.len, key.data);
 	while (*rest != '\0') {
 		struct clause c = take_clause(&rest);
 
 		used |= c.joined_by;
 		lists_values &= c.is_equality && bk_bytes_equal(c.key, key);
 		value_forms_put_literal(&pattern, unquote(c.value));
-		(void)bk_buf_printf(&pattern, c.joined_by != 0 ? "|" : ")$");
-		(void)bk_buf_put(&word, c.text.data, c.text.len);
-		(void)bk_buf_printf(&options, " --%s %s", option,
+		xbuf_printf(&pattern, c.joined_by != 0 ? "|" : ")$");
+		xbuf_put(&word, c.text.data, c.text.len);
+		xbuf_printf(&options, " --%s %s", option,
 		    spelling_quote(&word));
 		bk_buf_fini(&word);
 	}
 	if (used != repetition && used == OR && lists_values) {
 		options.end = 0;
-		(void)bk_buf_printf(&options, " %s", spelling_quote(&pattern));
+		xbuf_printf(&options, " %s", spelling_quote(&pattern));
 	} else if (used != repetition) {
 		advice = repetition == AND ?
 		    "for alternatives, use ~ or --grep" :
@@ -206,13 +208,12 @@ refuse_single_quotes(const char *option, const char *text,
 {
 	struct bk_buf b = {0};
 
-	(void)bk_buf_printf(&b, "%.*s\"",
-	    (int)((const char *)value.data - text), text);
+	xbuf_printf(&b, "%.*s\"", (int)((const char *)value.data - text), text);
 	for (size_t i = 1; i + 1 < value.len; i++)
-		(void)bk_buf_printf(&b, "%s%c",
+		xbuf_printf(&b, "%s%c",
 		    strchr("\"\\", value.data[i]) != NULL ? "\\" : "",
 		    value.data[i]);
-	(void)bk_buf_put_u8(&b, '"');
+	xbuf_put_u8(&b, '"');
 	bk_usage(
 	    "option --%s: %s: a value needs double quotes, not single ones; write %s",
 	    option, text, spelling_quote(&b));

@@ -7,6 +7,7 @@
 #include "bk-read/fields/unless.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -54,10 +55,8 @@ unless_new(struct bk_opt_list conditions, const struct field_options *o,
     struct where *where)
 {
 	struct unless *u =
-	    calloc(1, sizeof(*u) + conditions.n * sizeof(struct where *));
+	    xcalloc(1, sizeof(*u) + conditions.n * sizeof(struct where *));
 
-	if (u == NULL)
-		return (NULL);
 	*u = (struct unless){conditions, o, .where = where,
 	    .has_unjudged = &u->own_has_unjudged};
 	for (size_t i = 0; i < conditions.n; i++) {
@@ -102,7 +101,8 @@ skip(void *state, struct bk_bytes text)
 	return (u->where != NULL ? where_ops.skip(u->where, text) : 0);
 }
 
-/* Returns BK_NO_MATCH if a condition holds. The failure of another does not matter then. */
+/* Returns BK_NO_MATCH if a condition holds. The failure of another does not matter
+ * then. */
 static enum bk_match
 test_conditions(struct unless *u, struct bk_bytes payload, bool has_run_where)
 {

@@ -2,6 +2,7 @@
 #include "bk-read/fields/value_forms.h"
 
 #include "base/text/prefix.h"
+#include "base/xalloc.h"
 
 #include <ctype.h>
 
@@ -86,9 +87,9 @@ value_forms_put_literal(struct bk_buf *out, struct bk_bytes text)
 		uint8_t c = text.data[i];
 
 		if (iscntrl(c))
-			(void)bk_buf_printf(out, "\\x%02x", c);
+			xbuf_printf(out, "\\x%02x", c);
 		else
-			(void)bk_buf_printf(out, "%s%c",
+			xbuf_printf(out, "%s%c",
 			    is_one_of(c, "\\^$.|?*+()[]{}") ? "\\" : "", c);
 	}
 }
@@ -101,9 +102,9 @@ put_item(struct bk_buf *out, struct bk_bytes item)
 		struct bk_bytes rest = {item.data + i, item.len - i};
 
 		if (is_status_class(item) && !isdigit(*rest.data))
-			(void)bk_buf_put_u8(out, '.');
+			xbuf_put_u8(out, '.');
 		else if (*rest.data == '*')
-			(void)bk_buf_printf(out, ".*");
+			xbuf_printf(out, ".*");
 		else if (!bk_begins_with(rest, ".*"))
 			value_forms_put_literal(out,
 			    (struct bk_bytes){rest.data, 1});
@@ -114,20 +115,20 @@ void
 value_forms_put_pattern(struct bk_buf *out, struct bk_bytes value)
 {
 	if (bk_begins_with(value, "^")) {
-		(void)bk_buf_put(out, value.data, value.len);
+		xbuf_put(out, value.data, value.len);
 	} else if (!is_list(value)) {
-		(void)bk_buf_put_u8(out, '^');
+		xbuf_put_u8(out, '^');
 		put_item(out, value);
-		(void)bk_buf_put_u8(out, '$');
+		xbuf_put_u8(out, '$');
 	} else {
 		if (is_one_of(value.data[0], "([{") &&
 		    is_one_of(value.data[value.len - 1], ")]}"))
 			value =
 			    (struct bk_bytes){value.data + 1, value.len - 2};
-		(void)bk_buf_printf(out, "^(");
+		xbuf_printf(out, "^(");
 		while (value.len > 0) {
 			put_item(out, take_item(&value));
-			(void)bk_buf_printf(out, value.len > 0 ? "|" : ")$");
+			xbuf_printf(out, value.len > 0 ? "|" : ")$");
 		}
 	}
 }

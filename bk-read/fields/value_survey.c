@@ -7,6 +7,7 @@
 #include "bk-read/fields/value_survey.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-read/fields/spelling.h"
 #include "bk-read/fields/value_forms.h"
 #include "bk-read/match/string_table.h"
@@ -60,8 +61,7 @@ value_survey_new(const struct where *w, bool lists_values)
 	size_t n;
 
 	(void)where_keys(w, &n);
-	if ((s = calloc(1, sizeof(*s) + n * sizeof(*s->findings))) == NULL)
-		return (NULL);
+	s = xcalloc(1, sizeof(*s) + n * sizeof(*s->findings));
 	for (; s->n < n; s->n++) {
 		struct finding *f = &s->findings[s->n], *earlier = NULL;
 		struct condition *c = where_condition(w, s->n);
@@ -127,7 +127,7 @@ warn_of_form(const struct condition *c)
 {
 	struct bk_buf b = {0};
 
-	(void)bk_buf_printf(&b, "%s~", c->key);
+	xbuf_printf(&b, "%s~", c->key);
 	value_forms_put_pattern(&b, c->value);
 	bk_log(BK_LOG_WARNING,
 	    "no entries match, and '%s' compares literal text; for a pattern or a list, write %s, or put a text in double quotes",
@@ -140,14 +140,14 @@ warn_of_conflict(const struct finding *first, const struct finding *end)
 {
 	struct bk_buf b = {0};
 
-	(void)bk_buf_printf(&b, "%s~^(", first->condition->key);
+	xbuf_printf(&b, "%s~^(", first->condition->key);
 	value_forms_put_literal(&b, first->condition->value);
 	for (const struct finding *f = first + 1; f < end; f++)
 		if (contradict(first, f)) {
-			(void)bk_buf_put_u8(&b, '|');
+			xbuf_put_u8(&b, '|');
 			value_forms_put_literal(&b, f->condition->value);
 		}
-	(void)bk_buf_printf(&b, ")$");
+	xbuf_printf(&b, ")$");
 	bk_log(BK_LOG_WARNING,
 	    "no entries match, because every --where must hold, and '%s' cannot have several values; for any of them, write %s",
 	    first->condition->key, spelling_quote(&b));
@@ -175,10 +175,11 @@ list_values(struct finding *f)
 	for (size_t i = 0; i < MIN(t->n, LISTED_VALUES); i++) {
 		struct bk_bytes value = string_of(t, &t->items[i]);
 
-		(void)bk_buf_printf(&b, "%s '", i > 0 ? "," : "");
-		(void)bk_put_escaped(&b,
-		    (struct bk_bytes){value.data, MIN(value.len, VALUE_BYTES)});
-		(void)bk_buf_printf(&b, "%s' (%" PRId64 ")",
+		xbuf_printf(&b, "%s '", i > 0 ? "," : "");
+		xcheck(bk_put_escaped(&b,
+		    (struct bk_bytes){value.data,
+			MIN(value.len, VALUE_BYTES)}));
+		xbuf_printf(&b, "%s' (%" PRId64 ")",
 		    value.len > VALUE_BYTES ? "..." : "", t->items[i].count);
 	}
 	bk_log(BK_LOG_WARNING,

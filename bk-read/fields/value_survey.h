@@ -1,4 +1,5 @@
-/* value_survey.h - compares the conditions of an empty search with the values of a sample. */
+/* value_survey.h - compares the conditions of an empty search with the values of a
+ * sample. */
 #ifndef READ_VALUE_SURVEY_H
 #define READ_VALUE_SURVEY_H
 
@@ -6,8 +7,7 @@
 
 struct value_survey;
 
-/* With `lists_values`, the most frequent values are reported too. Returns NULL when out of
- * memory. */
+/* With `lists_values`, the most frequent values are reported too. */
 struct value_survey *value_survey_new(const struct where *w, bool lists_values);
 void value_survey_free(struct value_survey *s); /* Accepts NULL. */
 /* Returns whether further entries cannot change the report. */

@@ -2,6 +2,7 @@
 #include "bk-read/fields/where.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-read/fields/condition.h"
 #include "bk-read/fields/priority.h"
 #include "bk-read/fields/required_words.h"
@@ -44,8 +45,7 @@ where_free(void *state)
 	free(w);
 }
 
-/* Returns false when out of memory. */
-static bool
+static void
 add_words(struct where *w, size_t i)
 {
 	struct bk_bytes value = w->conditions[i].value;
@@ -56,24 +56,23 @@ add_words(struct where *w, size_t i)
 	    priority_value(0, w->keys[i]) == NULL;
 
 	w->own_words[i].ignore_case = w->o->ignore_case;
-	return (required_words_add(&w->own_words[i], value) &&
-	    (!is_spelled_out || required_words_add(&w->words, value)));
+	required_words_add(&w->own_words[i], value);
+	if (is_spelled_out)
+		required_words_add(&w->words, value);
 }
 
 struct where *
 where_new(const char *option, struct bk_opt_list conditions,
     const struct field_options *o)
 {
-	struct where *w = malloc(sizeof(*w));
+	struct where *w = xmalloc(sizeof(*w));
 	size_t n = conditions.n;
 	bool ok;
 
-	if (w == NULL)
-		return (NULL);
 	*w = (struct where){option, conditions, o,
-	    calloc(n, sizeof(*w->conditions)), calloc(n, sizeof(*w->keys)),
-	    .non_numbers = calloc(n, sizeof(*w->non_numbers)),
-	    .own_words = calloc(n, sizeof(*w->own_words)),
+	    xcalloc(n, sizeof(*w->conditions)), xcalloc(n, sizeof(*w->keys)),
+	    .non_numbers = xcalloc(n, sizeof(*w->non_numbers)),
+	    .own_words = xcalloc(n, sizeof(*w->own_words)),
 	    .words.ignore_case = o->ignore_case};
 	ok = w->conditions != NULL && w->keys != NULL &&
 	    w->non_numbers != NULL && w->own_words != NULL;
@@ -88,7 +87,7 @@ where_new(const char *option, struct bk_opt_list conditions,
 	ok = ok && (w->fields = fields_new(o, w->keys, n)) != NULL;
 	for (size_t i = 0; ok && i < n; i++)
 		if (condition_is_equality(&w->conditions[i]))
-			ok = add_words(w, i);
+			add_words(w, i);
 	if (ok)
 		return (w);
 	where_free(w);
@@ -111,7 +110,8 @@ skip(void *state, struct bk_bytes text)
 	return (required_words_skip(&w->words, text));
 }
 
-/* Returns whether a condition lacks its value only because of a flaw in the entry's JSON. */
+/* Returns whether a condition lacks its value only because of a flaw in the entry's
+ * JSON. */
 static inline bool
 is_unread(const struct where *w, size_t i)
 {

@@ -2,6 +2,7 @@
 #include "bk-read/filter/filter.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #include <sysexits.h>
 
@@ -77,11 +78,8 @@ note_match(struct filter *f, int64_t entry)
 {
 	struct run *run = f->source->run;
 
-	if (bk_runs_add(&f->noted, entry - f->o->context,
-		entry + f->o->context) != 0) {
-		run->status = bk_runtime_fail(BK_ENOMEM, "%s", f->source->name);
-		run_stop(run);
-	}
+	xcheck(bk_runs_add(&f->noted, entry - f->o->context,
+	    entry + f->o->context));
 	if (run->left > 0)
 		run->left--;
 	return (OFFER_DROPPED);
@@ -142,7 +140,8 @@ filter_offer(struct filter *f, const struct bk_read_entry *e)
 	return (offer);
 }
 
-/* Applies filter_offer() to all entries of a subtotal, or refuses them if that is not simple. */
+/* Applies filter_offer() to all entries of a subtotal, or refuses them if that is not
+ * simple. */
 static bool
 accept_subtotal(void *arg, const void *counts)
 {

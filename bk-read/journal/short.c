@@ -8,6 +8,7 @@
 #include "bk-read/journal/short.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 #include "format/journal_json.h"
 #include "meta/ledger/tree.h"
@@ -17,12 +18,6 @@
 #define LABEL_LIMIT 300 /* A longer host, identifier or pid is left out. */
 #define TIME_LIMIT (INT64_C(1) << 55) /* In microseconds. */
 #define TAB "        "
-
-static void
-put(struct short_format *s, struct bk_buf *to, const void *data, size_t len)
-{
-	s->failed |= bk_buf_put(to, data, len) == -1;
-}
 
 /* Returns the microseconds in a field, or 0 if it is not a valid time. */
 static int64_t
@@ -68,8 +63,8 @@ put_label(struct short_format *s, char separator, struct bk_bytes value)
 	if (value.data == NULL || value.len >= LABEL_LIMIT ||
 	    !is_printable(value))
 		return (false);
-	put(s, &s->text, &separator, 1);
-	put(s, &s->text, value.data, value.len);
+	xbuf_put(&s->text, &separator, 1);
+	xbuf_put(&s->text, value.data, value.len);
 	return (true);
 }
 
@@ -86,18 +81,18 @@ put_header(struct short_format *s, const struct bk_bytes *values, time_t second)
 		    strftime(s->date, sizeof(s->date), "%b %d %T", &tm) == 0)
 			s->date[0] = '\0';
 	}
-	put(s, &s->text, s->date, strlen(s->date));
+	xbuf_put(&s->text, s->date, strlen(s->date));
 	(void)put_label(s, ' ', values[BK_JOURNAL_HOSTNAME]);
 	if (!put_label(s, ' ', values[BK_JOURNAL_IDENTIFIER]) &&
 	    !put_label(s, ' ', values[BK_JOURNAL_COMM])) {
 		/* journalctl does not indent for this word. */
 		uncounted = strlen(" unknown");
-		put(s, &s->text, " unknown", uncounted);
+		xbuf_put(&s->text, " unknown", uncounted);
 	}
 	if (put_label(s, '[', values[BK_JOURNAL_PID]) ||
 	    put_label(s, '[', values[BK_JOURNAL_SYSLOG_PID]))
-		put(s, &s->text, "]", 1);
-	put(s, &s->text, ": ", 2);
+		xbuf_put(&s->text, "]", 1);
+	xbuf_put(&s->text, ": ", 2);
 	return (bk_buf_len(&s->text) - uncounted);
 }
 
@@ -131,7 +126,7 @@ clean(struct short_format *s, struct bk_bytes message)
 		bool keep = true;
 
 		if (*p == '\t') {
-			put(s, &s->message, TAB, strlen(TAB));
+			xbuf_put(&s->message, TAB, strlen(TAB));
 			n = 1;
 			keep = false;
 		} else if (*p == '\r') {
@@ -148,7 +143,7 @@ clean(struct short_format *s, struct bk_bytes message)
 			n = left > 1 ? 2 : 1;
 		}
 		if (keep)
-			put(s, &s->message, p, n);
+			xbuf_put(&s->message, p, n);
 	}
 	return (bk_buf_content(&s->message));
 }
@@ -160,11 +155,11 @@ put_blob(struct short_format *s, size_t size)
 
 	for (; size >= 1 << 20 && unit[1] != '\0'; unit++)
 		size >>= 10;
-	s->failed |=
-	    (size < 1024 ?
-		    bk_buf_printf(&s->text, "[%zuB blob data]", size) :
-		    bk_buf_printf(&s->text, "[%zu.%zu%c blob data]",
-			size / 1024, size * 10 / 1024 % 10, *unit)) == -1;
+	if (size < 1024)
+		xbuf_printf(&s->text, "[%zuB blob data]", size);
+	else
+		xbuf_printf(&s->text, "[%zu.%zu%c blob data]", size / 1024,
+		    size * 10 / 1024 % 10, *unit);
 }
 
 static void
@@ -176,9 +171,8 @@ put_lines(struct short_format *s, struct bk_bytes message, size_t indent)
 
 		n = end != NULL ? (size_t)(end - p) : message.len - i;
 		if (i > 0)
-			s->failed |= bk_buf_printf(&s->text, "\n%*s",
-					 (int)indent, "") == -1;
-		put(s, &s->text, p, n);
+			xbuf_printf(&s->text, "\n%*s", (int)indent, "");
+		xbuf_put(&s->text, p, n);
 	}
 }
 
@@ -195,14 +189,12 @@ short_convert(struct short_format *s, struct bk_bytes payload,
 	*text = payload;
 	if (payload.len == 0)
 		return (SHORT_FOREIGN);
-	if ((space = bk_buf_reserve(&s->values, payload.len)) == NULL)
-		return (SHORT_NO_MEMORY);
+	space = xbuf_reserve(&s->values, payload.len);
 	if (!bk_journal_parse(&f, payload, space) ||
 	    (received = parse_time(f.values[BK_JOURNAL_REALTIME])) == 0)
 		return (SHORT_FOREIGN);
 	if (f.values[BK_JOURNAL_MESSAGE].data == NULL && !f.message_is_null)
 		return (SHORT_HIDDEN);
-	s->failed = false;
 	s->text.end = 0;
 	sent = parse_time(f.values[BK_JOURNAL_SOURCE_REALTIME]);
 	indent = put_header(s, f.values,
@@ -213,8 +205,6 @@ short_convert(struct short_format *s, struct bk_bytes payload,
 		put_lines(s, message, indent);
 	else
 		put_blob(s, message.len);
-	if (s->failed)
-		return (SHORT_NO_MEMORY);
 	*text = bk_buf_content(&s->text);
 	return (SHORT_CONVERTED);
 }

@@ -9,7 +9,6 @@
 /* The working memory of one thread. It starts as all zeros. */
 struct short_format {
 	struct bk_buf values, message, text;
-	bool failed;   /* Memory ran out during the current entry. */
 	time_t second; /* The time that `date` shows, unless that is empty. */
 	char date[32];
 };

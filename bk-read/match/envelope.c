@@ -1,7 +1,9 @@
-/* envelope.c - removes the envelopes of CRI and Docker, colour codes, and the CR of CRLF. */
+/* envelope.c - removes the envelopes of CRI and Docker, colour codes, and the CR of
+ * CRLF. */
 #include "bk-read/match/envelope.h"
 
 #include "base/text/prefix.h"
+#include "base/xalloc.h"
 #include "client/index/word_escapes.h"
 #include "format/json_scan.h"
 #include "format/split/container_line.h"
@@ -27,7 +29,7 @@ may_have_envelope(struct bk_bytes payload)
 }
 
 static inline struct bk_bytes
-unwrap(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
+unwrap(struct envelope *e, struct bk_bytes payload)
 {
 	struct bk_bytes rest = payload;
 	struct bk_container_line line;
@@ -41,10 +43,7 @@ unwrap(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
 	line = bk_container_line_locate(take_line(&rest), &e->times);
 	if (line.stream == 0)
 		return (payload);
-	if ((start = to = bk_buf_reserve(&e->unwrapped, payload.len)) == NULL) {
-		*lacks_memory = true;
-		return (payload);
-	}
+	start = to = xbuf_reserve(&e->unwrapped, payload.len);
 	for (stream = line.stream;;
 	     line = bk_container_line_locate(take_line(&rest), &e->times)) {
 		if (line.stream == stream || line.stream == 0) {
@@ -72,15 +71,11 @@ is_escaped_backslash(const uint8_t *start, const uint8_t *p)
 
 /* `code` is the first colour code of the text. */
 static struct bk_bytes
-remove_colours(struct bk_bytes text, struct bk_bytes code, struct bk_buf *space,
-    bool *lacks_memory)
+remove_colours(struct bk_bytes text, struct bk_bytes code, struct bk_buf *space)
 {
 	uint8_t *start, *to;
 
-	if ((start = to = bk_buf_reserve(space, text.len)) == NULL) {
-		*lacks_memory = true;
-		return (text);
-	}
+	start = to = xbuf_reserve(space, text.len);
 	for (; code.data != NULL; code = bk_find_colour(text)) {
 		size_t len = (size_t)(code.data - text.data) + code.len;
 
@@ -95,39 +90,32 @@ remove_colours(struct bk_bytes text, struct bk_bytes code, struct bk_buf *space,
 }
 
 struct bk_bytes
-envelope_remove_colours(struct bk_bytes text, struct bk_buf *space,
-    bool *lacks_memory)
+envelope_remove_colours(struct bk_bytes text, struct bk_buf *space)
 {
 	struct bk_bytes code = bk_find_colour(text);
 
-	return (code.data != NULL ?
-		remove_colours(text, code, space, lacks_memory) :
-		text);
+	return (code.data != NULL ? remove_colours(text, code, space) : text);
 }
 
 struct bk_bytes
-envelope_remove(struct envelope *e, struct bk_bytes payload, bool *lacks_memory)
+envelope_remove(struct envelope *e, struct bk_bytes payload)
 {
-	struct bk_bytes text = unwrap(e, payload, lacks_memory);
+	struct bk_bytes text = unwrap(e, payload);
 	struct bk_bytes plain =
-	    envelope_remove_colours(text, &e->without_colours, lacks_memory);
+	    envelope_remove_colours(text, &e->without_colours);
 
 	e->had_colours = plain.len != text.len;
 	return (plain);
 }
 
 struct bk_bytes
-envelope_remove_crs(struct envelope *e, struct bk_bytes text,
-    bool *lacks_memory)
+envelope_remove_crs(struct envelope *e, struct bk_bytes text)
 {
 	uint8_t *start, *to;
 
 	if (memmem(text.data, text.len, "\r\n", 2) == NULL)
 		return (without_cr(text));
-	if ((start = to = bk_buf_reserve(&e->without_crs, text.len)) == NULL) {
-		*lacks_memory = true;
-		return (text);
-	}
+	start = to = xbuf_reserve(&e->without_crs, text.len);
 	for (size_t i = 0; i < text.len; i++) {
 		bool ends_line = i + 1 == text.len || text.data[i + 1] == '\n';
 

@@ -14,19 +14,16 @@ struct envelope {
 
 void envelope_fini(struct envelope *e);
 
-/* The results of these functions are valid until their next call. When out of memory,
- * they set *lacks_memory and return the argument. */
+/* The results of these functions are valid until their next call. */
 
 /* Returns what a container wrote to the stream of the entry's first line, or the payload if
  * that line has no envelope. Partial lines are joined, and colour codes are removed. */
-struct bk_bytes envelope_remove(struct envelope *e, struct bk_bytes payload,
-    bool *lacks_memory);
+struct bk_bytes envelope_remove(struct envelope *e, struct bk_bytes payload);
 /* Returns the text without the colour codes of word_escapes.h. It is in `space` if it had any. */
 struct bk_bytes envelope_remove_colours(struct bk_bytes text,
-    struct bk_buf *space, bool *lacks_memory);
+    struct bk_buf *space);
 /* Returns the text without the CR at the end of each line. */
-struct bk_bytes envelope_remove_crs(struct envelope *e, struct bk_bytes text,
-    bool *lacks_memory);
+struct bk_bytes envelope_remove_crs(struct envelope *e, struct bk_bytes text);
 
 static inline struct bk_bytes
 without_cr(struct bk_bytes text)

@@ -1,6 +1,7 @@
 /* expression.c - compiles the forms of a regular expression, and chooses among them. */
 #include "bk-read/match/expression.h"
 
+#include "base/xalloc.h"
 #include "format/format.h"
 
 #include <string.h>
@@ -45,16 +46,14 @@ expression_init(struct expression *e, const char *option, const char *pattern,
 	e->forms[FORM_MAIN] = bk_regex_option(option, pattern, mode);
 }
 
-bool
+void
 expression_copy(struct expression *copy, const struct expression *e)
 {
 	copy->may_begin = e->may_begin;
 	copy->defines_field = e->defines_field;
 	for (size_t i = 0; i < NFORMS; i++)
-		if (e->forms[i] != NULL &&
-		    (copy->forms[i] = bk_regex_copy(e->forms[i])) == NULL)
-			return (false);
-	return (true);
+		if (e->forms[i] != NULL)
+			copy->forms[i] = xnonnull(bk_regex_copy(e->forms[i]));
 }
 
 void

@@ -27,8 +27,8 @@ bool expression_is_ascii(struct bk_bytes text);
 /* Compiles the value of the long option `option`, or exits with a usage error. */
 void expression_init(struct expression *e, const char *option,
     const char *pattern, bool ignore_case);
-/* Fills the zeroed `copy` for another thread. Returns false when out of memory. */
-bool expression_copy(struct expression *copy, const struct expression *e);
+/* Fills the zeroed `copy` for another thread. */
+void expression_copy(struct expression *copy, const struct expression *e);
 void expression_fini(struct expression *e);
 /* Returns whether the expression has a group with this name. */
 bool expression_has_group(const struct expression *e, const char *name);

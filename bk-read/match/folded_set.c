@@ -8,6 +8,7 @@
  */
 #include "bk-read/match/folded_set.h"
 
+#include "base/xalloc.h"
 #include "bk-read/match/word_set.h"
 #include "bk-read/match/words.h"
 #include "format/format.h"
@@ -91,15 +92,14 @@ fold(const struct folded_set *s, struct bk_bytes text, uint8_t *out)
 	return ((struct bk_bytes){out, n});
 }
 
-/* Puts the non-ASCII characters that may have a case into `out`, in ascending order.
- * Returns false when out of memory. */
+/* Puts the non-ASCII characters that may have a case into `out`, in ascending order. */
 static bool
 list_candidates(struct bk_buf *out)
 {
 	struct bk_regex *regex =
 	    bk_regex_option("find", MAY_HAVE_CASE, BK_REGEX_UTF);
-	uint8_t *all = bk_buf_reserve(out, (size_t)CASES_END * UTF8_MAX);
-	bool *marks = calloc(CASES_END, UTF8_MAX * sizeof(*marks));
+	uint8_t *all = xbuf_reserve(out, (size_t)CASES_END * UTF8_MAX);
+	bool *marks = xcalloc(CASES_END, UTF8_MAX * sizeof(*marks));
 	bool ok = all != NULL && marks != NULL;
 	size_t len = 0;
 
@@ -116,7 +116,7 @@ list_candidates(struct bk_buf *out)
 	return (ok);
 }
 
-/* Records all cases of the character `c`. Returns false when out of memory. */
+/* Records all cases of the character `c`. */
 static bool
 add_cases(struct folded_set *s, uint32_t c, struct bk_bytes candidates)
 {
@@ -146,7 +146,7 @@ add_cases(struct folded_set *s, uint32_t c, struct bk_bytes candidates)
 	return (found == 0);
 }
 
-/* Fills s->lowest. Returns false when out of memory. */
+/* Fills s->lowest. */
 static bool
 find_cases(struct folded_set *s, const struct bk_bytes *texts)
 {
@@ -171,22 +171,20 @@ find_cases(struct folded_set *s, const struct bk_bytes *texts)
 struct folded_set *
 folded_set_new(const struct bk_bytes *texts, size_t n)
 {
-	struct folded_set *s = calloc(1, sizeof(*s));
+	struct folded_set *s = xcalloc(1, sizeof(*s));
 	uint8_t *out;
 	size_t total = 0;
 
-	if (s == NULL)
-		return (NULL);
 	s->n = n;
 	for (size_t i = 0; i < n; i++)
 		total += texts[i].len;
-	if ((s->texts = calloc(n + 1, sizeof(*s->texts))) != NULL &&
-	    (out = bk_buf_reserve(&s->bytes, total)) != NULL &&
-	    find_cases(s, texts)) {
+	s->texts = xcalloc(n + 1, sizeof(*s->texts));
+	out = xbuf_reserve(&s->bytes, total);
+	if (find_cases(s, texts)) {
 		for (size_t i = 0; i < n; out += texts[i++].len)
 			s->texts[i] = fold(s, texts[i], out);
-		if ((s->words = word_set_new(s->texts, n, true)) != NULL)
-			return (s);
+		s->words = word_set_new(s->texts, n, true);
+		return (s);
 	}
 	folded_set_free(s);
 	return (NULL);
@@ -211,8 +209,7 @@ folded_set_test(const struct folded_set *s, struct bk_bytes payload,
 
 	if (expression_is_ascii(payload))
 		return (0);
-	if ((out = bk_buf_reserve(space, payload.len)) == NULL)
-		return (-1);
+	out = xbuf_reserve(space, payload.len);
 	return (word_set_matches(s->words, fold(s, payload, out)));
 }
 
@@ -220,21 +217,18 @@ void
 folded_set_mark(const struct folded_set *s, struct bk_bytes payload,
     bool *marks)
 {
-	uint8_t *out = malloc(payload.len + 1);
-	bool *folded_marks = calloc(payload.len + 1, sizeof(*folded_marks));
+	uint8_t *out = xmalloc(payload.len + 1);
+	bool *folded_marks = xcalloc(payload.len + 1, sizeof(*folded_marks));
 
-	if (out != NULL && folded_marks != NULL) {
-		struct bk_bytes folded = fold(s, payload, out);
-
-		for (size_t i = 0; i < s->n; i++)
-			words_mark(folded, s->texts[i], true, folded_marks);
-		/* Both texts have the same number of characters. */
-		for (size_t at = 0, from = 0, len; at < payload.len;
-		     at += len, from += length_at(folded, from)) {
-			len = length_at(payload, at);
-			if (folded_marks[from])
-				memset(marks + at, true, len);
-		}
+	struct bk_bytes folded = fold(s, payload, out);
+	for (size_t i = 0; i < s->n; i++)
+		words_mark(folded, s->texts[i], true, folded_marks);
+	/* Both texts have the same number of characters. */
+	for (size_t at = 0, from = 0, len; at < payload.len;
+	     at += len, from += length_at(folded, from)) {
+		len = length_at(payload, at);
+		if (folded_marks[from])
+			memset(marks + at, true, len);
 	}
 	free(folded_marks);
 	free(out);

@@ -15,8 +15,7 @@ void folded_set_free(struct folded_set *s); /* Accepts NULL. */
  * memory. `space` is the calling thread's scratch buffer. */
 int folded_set_test(const struct folded_set *s, struct bk_bytes payload,
     struct bk_buf *space);
-/* Sets marks[i] for each byte i of the payload that is part of a match. Sets none when out
- * of memory. */
+/* Sets marks[i] for each byte i of the payload that is part of a match. */
 void folded_set_mark(const struct folded_set *s, struct bk_bytes payload,
     bool *marks);
 

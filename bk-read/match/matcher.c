@@ -1,6 +1,7 @@
 /* matcher.c - tests payloads for whole words and regular expressions. */
 #include "bk-read/match/matcher.h"
 
+#include "base/xalloc.h"
 #include "bk-read/journal/short.h"
 #include "bk-read/match/envelope.h"
 #include "bk-read/match/expression.h"
@@ -93,10 +94,8 @@ matcher_free(struct matcher *m)
 static struct matcher *
 allocate(const struct matcher *model)
 {
-	struct matcher *m = malloc(sizeof(*m));
+	struct matcher *m = xmalloc(sizeof(*m));
 
-	if (m == NULL)
-		return (NULL);
 	*m = *model;
 	m->expressions = NULL;
 	m->folded_payload = (struct bk_buf){0};
@@ -106,12 +105,11 @@ allocate(const struct matcher *model)
 	return (m);
 }
 
-static bool
+static void
 allocate_expressions(struct matcher *m)
 {
 	m->expressions =
-	    calloc(m->nexpressions - m->nset + 1, sizeof(*m->expressions));
-	return (m->expressions != NULL);
+	    xcalloc(m->nexpressions - m->nset + 1, sizeof(*m->expressions));
 }
 
 static void
@@ -214,10 +212,9 @@ set_alternatives(struct matcher *m, const struct matcher_spec *spec)
 	m->nplain = next[BY_FOLDED_SET];
 	m->nset = next[ONE_BY_ONE];
 	m->skips_by_parts &= m->nset == 0;
-	m->texts = calloc(m->ntexts + 1, sizeof(*m->texts));
-	m->parts = calloc(m->ntexts - m->nset + 1, sizeof(*m->parts));
-	if (m->texts == NULL || m->parts == NULL || !allocate_expressions(m))
-		return (false);
+	m->texts = xcalloc(m->ntexts + 1, sizeof(*m->texts));
+	m->parts = xcalloc(m->ntexts - m->nset + 1, sizeof(*m->parts));
+	allocate_expressions(m);
 	for (size_t i = 0; i < m->nalternatives; i++) {
 		const char *text = alternative(spec, i);
 		enum method method = best_method(m, text);
@@ -227,10 +224,8 @@ set_alternatives(struct matcher *m, const struct matcher_spec *spec)
 		if (!set_text(m, next[method]++, text))
 			return (false);
 	}
-	if (m->nplain > 0 &&
-	    (m->set = word_set_new(m->texts, m->nplain, m->ignore_case)) ==
-		NULL)
-		return (false);
+	if (m->nplain > 0)
+		m->set = word_set_new(m->texts, m->nplain, m->ignore_case);
 	if (m->nset == m->nplain)
 		return (true);
 	m->folded = folded_set_new(m->texts + m->nplain, m->nset - m->nplain);
@@ -334,15 +329,10 @@ search_entry(struct matcher *m, size_t i, struct bk_bytes payload,
 static int
 search_unwrapped(struct matcher *m, size_t i, struct bk_bytes payload)
 {
-	bool lacks_memory = false;
-	struct bk_bytes text =
-	    envelope_remove(&m->envelope, payload, &lacks_memory);
+	struct bk_bytes text = envelope_remove(&m->envelope, payload);
 
-	text = envelope_remove_crs(&m->envelope, text, &lacks_memory);
-	if (!lacks_memory)
-		return (search_entry(m, i, payload, text));
-	m->failure = NO_MEMORY;
-	return (-1);
+	text = envelope_remove_crs(&m->envelope, text);
+	return (search_entry(m, i, payload, text));
 }
 
 static size_t
@@ -439,7 +429,8 @@ test_texts(struct matcher *m, struct bk_bytes payload)
 	return (result);
 }
 
-/* BK_NO_MATCH of either test wins. Otherwise the further test decides, unless it matches. */
+/* BK_NO_MATCH of either test wins. Otherwise the further test decides, unless it
+ * matches. */
 static enum bk_match
 test(void *state, struct bk_bytes payload)
 {
@@ -462,20 +453,15 @@ copy_state(const void *state)
 	if (m == NULL)
 		return (NULL);
 	m->is_copy = true;
-	if (!allocate_expressions(m) ||
-	    (m->further != NULL &&
+	allocate_expressions(m);
+	if ((m->further != NULL &&
 		(m->further_state = m->own_state =
 			m->further->copy(model->further_state)) == NULL)) {
 		matcher_free(m);
 		return (NULL);
 	}
-	for (size_t i = m->nset; i < m->nexpressions; i++) {
-		if (!expression_copy(expression_at(m, i),
-			expression_at(model, i))) {
-			matcher_free(m);
-			return (NULL);
-		}
-	}
+	for (size_t i = m->nset; i < m->nexpressions; i++)
+		expression_copy(expression_at(m, i), expression_at(model, i));
 	return (m);
 }
 

@@ -4,7 +4,7 @@
  */
 #include "bk-read/match/sorted_texts.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/words.h"
 
@@ -50,13 +50,11 @@ compare_texts(const void *first, const void *second, void *s)
 	return (key_at(s, a->bytes, i) - key_at(s, b->bytes, i));
 }
 
-bool
+void
 sorted_texts_add(struct sorted_texts *s, struct bk_bytes text)
 {
-	if (BK_ARRAY_GROW(s->texts, s->n) == -1)
-		return (false);
+	XARRAY_GROW(s->texts, s->n);
 	s->texts[s->n++] = (struct sorted_text){.bytes = text};
-	return (true);
 }
 
 void

@@ -11,11 +11,12 @@ struct sorted_texts {
 	bool ignore_case; /* This applies only to ASCII letters. */
 };
 
-/* The bytes are not copied. Returns false when out of memory. */
-bool sorted_texts_add(struct sorted_texts *s, struct bk_bytes text);
+/* The bytes are not copied. */
+void sorted_texts_add(struct sorted_texts *s, struct bk_bytes text);
 /* Prepares for searching. Nothing may be added later. */
 void sorted_texts_finish(struct sorted_texts *s);
-/* Returns whether a text occurs at the offset `at`, and ends where words_may_end() allows. */
+/* Returns whether a text occurs at the offset `at`, and ends where words_may_end()
+ * allows. */
 bool sorted_texts_match_at(const struct sorted_texts *s,
     struct bk_bytes payload, size_t at);
 void sorted_texts_fini(struct sorted_texts *s);

@@ -7,7 +7,7 @@
  */
 #include "bk-read/match/string_table.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -44,14 +44,12 @@ probe(const struct string_table *t, struct bk_bytes s, uint32_t hash)
 	}
 }
 
-static bool
+static void
 grow(struct string_table *t)
 {
 	size_t nslots = t->nslots > 0 ? 2 * t->nslots : SLOTS_MIN;
-	struct string_slot *slots = calloc(nslots, sizeof(*slots));
+	struct string_slot *slots = xcalloc(nslots, sizeof(*slots));
 
-	if (slots == NULL)
-		return (false);
 	if (t->nslots == 0)
 		randombytes_buf(t->seed, sizeof(t->seed));
 	for (size_t i = 0; i < t->nslots; i++) {
@@ -66,7 +64,6 @@ grow(struct string_table *t)
 	free(t->slots);
 	t->slots = slots;
 	t->nslots = nslots;
-	return (true);
 }
 
 struct string_item *
@@ -75,15 +72,15 @@ string_table_add(struct string_table *t, struct bk_bytes s)
 	struct string_slot *slot;
 	uint32_t hash;
 
-	if (2 * t->n >= t->nslots && !grow(t))
-		return (NULL);
+	if (2 * t->n >= t->nslots)
+		grow(t);
 	hash = hash_of(t, s);
 	if ((slot = probe(t, s, hash))->item != 0)
 		return (&t->items[slot->item - 1]);
-	if (s.len >= UINT32_MAX - t->nbytes ||
-	    BK_ARRAY_GROW(t->items, t->n) != 0 ||
-	    BK_ARRAY_RESERVE(t->bytes, t->capacity, t->nbytes + s.len + 1) != 0)
+	if (s.len >= UINT32_MAX - t->nbytes)
 		return (NULL);
+	XARRAY_GROW(t->items, t->n);
+	XARRAY_RESERVE(t->bytes, t->capacity, t->nbytes + s.len + 1);
 	if (s.len > 0)
 		memcpy(t->bytes + t->nbytes, s.data, s.len);
 	t->items[t->n] =

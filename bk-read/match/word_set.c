@@ -8,6 +8,7 @@
  */
 #include "bk-read/match/word_set.h"
 
+#include "base/xalloc.h"
 #include "bk-read/match/literal.h"
 #include "bk-read/match/sorted_texts.h"
 #include "bk-read/match/words.h"
@@ -26,7 +27,8 @@
 /* The length of the longest text in the hash table. */
 constexpr size_t HASHED_MAX = 256;
 
-/* The table refers to the caller's texts, because a copy would double the memory of a list. */
+/* The table refers to the caller's texts, because a copy would double the memory of a
+ * list. */
 struct member {
 	uint32_t hash;
 	/* The text's index plus 1, or 0 if the place is free. */
@@ -92,8 +94,7 @@ probe(const struct word_set *s, struct bk_bytes text, uint32_t *hash)
 	}
 }
 
-/* Returns false when out of memory. */
-static bool
+static void
 add_text(struct word_set *s, size_t i)
 {
 	struct bk_bytes text = s->texts[i];
@@ -103,23 +104,22 @@ add_text(struct word_set *s, size_t i)
 	for (size_t k = 0; k < s->stride; k++)
 		s->filter[slot_of(s, text.data + k, s->width)] |=
 		    (uint8_t)(1U << k);
-	if (text.len > HASHED_MAX)
-		return (sorted_texts_add(&s->long_texts, text));
+	if (text.len > HASHED_MAX) {
+		sorted_texts_add(&s->long_texts, text);
+		return;
+	}
 	s->longest = MAX(s->longest, text.len);
 	s->has_length[text.len] = true;
 	m = probe(s, text, &hash);
 	*m = (struct member){hash, (uint32_t)i + 1};
-	return (true);
 }
 
 struct word_set *
 word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 {
-	struct word_set *s = calloc(1, sizeof(*s));
+	struct word_set *s = xcalloc(1, sizeof(*s));
 	unsigned bits = FILTER_BITS_MIN;
 
-	if (s == NULL)
-		return (NULL);
 	assert(n < UINT32_MAX);
 	s->texts = texts;
 	s->ignore_case = s->long_texts.ignore_case = ignore_case;
@@ -138,21 +138,13 @@ word_set_new(const struct bk_bytes *texts, size_t n, bool ignore_case)
 	s->shift = 64 - bits;
 	memset(&s->mask, 0xff, s->width);
 	memset(&s->ignored, ignore_case ? LITERAL_CASE_BIT : 0, s->width);
-	s->filter = calloc((size_t)1 << bits, 1);
+	s->filter = xcalloc((size_t)1 << bits, 1);
 	while (s->table_mask < 2 * n)
 		s->table_mask = 2 * s->table_mask + 1;
-	s->table = calloc(s->table_mask + 1, sizeof(*s->table));
-	if (s->filter == NULL || s->table == NULL) {
-		word_set_free(s);
-		return (NULL);
-	}
+	s->table = xcalloc(s->table_mask + 1, sizeof(*s->table));
 	randombytes_buf(s->seed, sizeof(s->seed));
-	for (size_t i = 0; i < n; i++) {
-		if (!add_text(s, i)) {
-			word_set_free(s);
-			return (NULL);
-		}
-	}
+	for (size_t i = 0; i < n; i++)
+		add_text(s, i);
 	sorted_texts_finish(&s->long_texts);
 	return (s);
 }

@@ -7,8 +7,8 @@
 /* Several threads may use a set at once. */
 struct word_set;
 
-/* No text may be empty. The texts and their array must outlive the set.
- * Only the case of ASCII letters can be ignored. Returns NULL when out of memory. */
+/* No text may be empty. The texts and their array must outlive the set. Only the case
+ * of ASCII letters can be ignored. */
 struct word_set *word_set_new(const struct bk_bytes *texts, size_t n,
     bool ignore_case);
 void word_set_free(struct word_set *s); /* Accepts NULL. */

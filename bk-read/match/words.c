@@ -1,6 +1,7 @@
 /* words.c - applies the word boundaries and the case folding of --find. */
 #include "bk-read/match/words.h"
 
+#include "base/xalloc.h"
 #include "bk-read/match/literal.h"
 #include "client/index/word_escapes.h"
 #include "format/format.h"
@@ -58,17 +59,22 @@ words_mark(struct bk_bytes text, struct bk_bytes words, bool ignore_case,
 }
 
 /* Appends the expression for the character of `len` bytes at `c`. */
-static int
+static void
 put_character(struct bk_buf *out, const char *c, size_t len)
 {
-	if (strchr("KkSs", *c) != NULL)
-		return (
-		    bk_buf_printf(out, "(?-i:%c|%c)", *c, *c ^ ('a' - 'A')));
-	if (len == 1)
-		return (bk_buf_printf(out, "\\x%02x", (unsigned)*c));
-	if (strncmp(c, KELVIN_SIGN, len) == 0 || strncmp(c, LONG_S, len) == 0)
-		return (bk_buf_printf(out, "(?-i:%.*s)", (int)len, c));
-	return (bk_buf_put(out, c, len));
+	if (strchr("KkSs", *c) != NULL) {
+		xbuf_printf(out, "(?-i:%c|%c)", *c, *c ^ ('a' - 'A'));
+		return;
+	}
+	if (len == 1) {
+		xbuf_printf(out, "\\x%02x", (unsigned)*c);
+		return;
+	}
+	if (strncmp(c, KELVIN_SIGN, len) == 0 || strncmp(c, LONG_S, len) == 0) {
+		xbuf_printf(out, "(?-i:%.*s)", (int)len, c);
+		return;
+	}
+	xbuf_put(out, c, len);
 }
 
 /* Without (*UCP), the word characters of \b are those of is_word_byte(). */
@@ -84,17 +90,16 @@ words_fold(struct expression *e, const char *words)
 	struct bk_buf pattern = {0};
 	struct bk_regex *regex = NULL;
 	size_t len = strlen(words);
-	int r = bk_buf_printf(&pattern, "(*UTF)");
 
-	for (size_t i = 0, n; r != -1 && i < len; i += n) {
+	xbuf_printf(&pattern, "(*UTF)");
+	for (size_t i = 0, n; i < len; i += n) {
 		n = bk_utf8_length((const uint8_t *)words + i, len - i);
-		r = put_character(&pattern, words + i, n);
+		put_character(&pattern, words + i, n);
 	}
-	if (r != -1 &&
-	    bk_buf_printf(&pattern, "%s", boundary(words[len - 1])) != -1 &&
-	    bk_buf_put_u8(&pattern, '\0') != -1)
-		regex = bk_regex_option("find", (const char *)pattern.data,
-		    BK_REGEX_IGNORE_CASE);
+	xbuf_printf(&pattern, "%s", boundary(words[len - 1]));
+	xbuf_put_u8(&pattern, '\0');
+	regex = bk_regex_option("find", (const char *)pattern.data,
+	    BK_REGEX_IGNORE_CASE);
 	bk_buf_fini(&pattern);
 	*e = (struct expression){.forms[FORM_MAIN] = regex,
 	    .may_begin = words_may_begin};

@@ -24,9 +24,9 @@
  */
 #include "bk-read/merge/merge.h"
 
-#include "base/array.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "client/ledger/reader/sieve.h"
 
 #include <assert.h>
@@ -328,22 +328,10 @@ merge_print(struct merge *m)
 /* The functions below queue entries. */
 
 static void
-out_of_memory(struct merge_log *in)
-{
-	in->source->run->status =
-	    bk_runtime_fail(BK_ENOMEM, "%s", in->source->name);
-	run_stop(in->source->run);
-}
-
-static void
 enqueue(struct merged *l, const struct item *item, const void *data)
 {
-	uint8_t *to = bk_buf_reserve(&l->queue, sizeof(*item) + item->len);
+	uint8_t *to = xbuf_reserve(&l->queue, sizeof(*item) + item->len);
 
-	if (to == NULL) {
-		out_of_memory(l->in);
-		return;
-	}
 	memcpy(to, item, sizeof(*item));
 	if (item->len > 0)
 		memcpy(to + sizeof(*item), data, item->len);
@@ -362,11 +350,9 @@ bookie_index(struct merged *l, const char *id)
 	while (i < m->nbookies && strcmp(m->bookies[i], id) != 0)
 		i++;
 	if (i == m->nbookies) {
-		if (BK_ARRAY_GROW(m->bookies, m->nbookies) == 0 &&
-		    (m->bookies[i] = strdup(id)) != NULL)
-			m->nbookies++;
-		else
-			out_of_memory(l->in);
+		XARRAY_GROW(m->bookies, m->nbookies);
+		m->bookies[i] = xstrdup(id);
+		m->nbookies++;
 	}
 	l->bookie = id;
 	return (l->bookie_index = i);
@@ -585,18 +571,13 @@ count_logs(struct merge *m, size_t n)
 	m->queue_bytes = MIN(m->queue_bytes, QUEUE_MAX);
 }
 
-bool
+void
 merge_join(struct merge *m, struct merge_log *in)
 {
-	struct merged *l = calloc(1, sizeof(*l));
+	struct merged *l = xcalloc(1, sizeof(*l));
 
-	if (l == NULL ||
-	    BK_ARRAY_RESERVE(m->heap, m->capacity, m->nlogs + 1) != 0 ||
-	    (l->idle_timer = bk_timer_new(m->run->s->loop, on_idle, l)) ==
-		NULL) {
-		free(l);
-		return (false);
-	}
+	XARRAY_RESERVE(m->heap, m->capacity, m->nlogs + 1);
+	l->idle_timer = xnonnull(bk_timer_new(m->run->s->loop, on_idle, l));
 	l->m = m;
 	l->in = in;
 	bk_buf_init(&l->queue);
@@ -605,7 +586,6 @@ merge_join(struct merge *m, struct merge_log *in)
 	in->merged = l;
 	count_logs(m, m->nlogs + 1);
 	update(l);
-	return (true);
 }
 
 void
@@ -633,13 +613,9 @@ struct merge *
 merge_new(struct printer *printer)
 {
 	struct run *run = printer->run;
-	struct merge *m = calloc(1, sizeof(*m));
+	struct merge *m = xcalloc(1, sizeof(*m));
 
-	if (m == NULL ||
-	    (m->timer = bk_timer_new(run->s->loop, on_delay_over, m)) == NULL) {
-		free(m);
-		return (NULL);
-	}
+	m->timer = xnonnull(bk_timer_new(run->s->loop, on_delay_over, m));
 	m->run = run;
 	m->printer = printer;
 	m->released = m->delayed = INT64_MIN;

@@ -16,16 +16,14 @@ struct merge_log {
 	struct print_log print;
 };
 
-/* Returns NULL when out of memory. */
 struct merge *merge_new(struct printer *printer);
 /* Accepts NULL. */
 void merge_free(struct merge *m);
 /* Prints the queued entries that no other log can precede any more. */
 void merge_print(struct merge *m);
 
-/* Adds a log, so that the merge waits for its entries. Returns false when out
- * of memory. */
-bool merge_join(struct merge *m, struct merge_log *in);
+/* Adds a log, so that the merge waits for its entries. */
+void merge_join(struct merge *m, struct merge_log *in);
 /* Sets how far the log's next read may read ahead. */
 void merge_limit_read(struct merge_log *in, struct bk_read_options *options);
 enum offer {

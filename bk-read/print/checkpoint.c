@@ -11,6 +11,7 @@
 
 #include "base/backoff.h"
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "tool/async_stdout.h"
 
 #include <signal.h>
@@ -241,10 +242,8 @@ checkpoint_record(struct checkpoint *c, struct checkpoint_log *log,
 	 * yet, so its position can be saved without waiting. */
 	if (!log->printed || c->run->o->tally) {
 		set_consumed(c, &m);
-	} else if (bk_buf_put(&c->marks, &m, sizeof(m)) != 0) {
-		c->status = bk_runtime_fail(BK_ENOMEM, "%s", log->source);
-		run_stop(c->run);
 	} else {
+		xbuf_put(&c->marks, &m, sizeof(m));
 		log->last_mark = c->npruned + count_marks(c);
 		if (count_marks(c) % PRUNE_EVERY == 0)
 			prune(c, output_consumed(c->out));
@@ -271,19 +270,18 @@ checkpoint_advance(struct checkpoint *c, struct checkpoint_log *log,
 struct checkpoint *
 checkpoint_new(struct run *run, struct output *out)
 {
-	struct checkpoint *c = calloc(1, sizeof(*c));
+	struct checkpoint *c = xcalloc(1, sizeof(*c));
 	struct sigaction inherited;
 	bool ok;
 
-	if (c == NULL)
-		return (NULL);
 	c->run = run;
 	c->out = out;
 	c->result_end = run->o->tally ? NO_RESULT : 0;
 	c->saved_at = bk_clock_now() - SAVE_INTERVAL;
 	bk_buf_init(&c->marks);
-	c->timer = bk_timer_new(run->s->loop, on_timer, c);
-	c->flush_timer = bk_timer_new(run->s->loop, on_flush_timer, c);
+	c->timer = xnonnull(bk_timer_new(run->s->loop, on_timer, c));
+	c->flush_timer =
+	    xnonnull(bk_timer_new(run->s->loop, on_flush_timer, c));
 	ok = c->timer != NULL && c->flush_timer != NULL;
 	for (size_t i = 0; ok && i < NSIGNALS; i++) {
 		if (sigaction(stop_signals[i], NULL, &inherited) == 0 &&

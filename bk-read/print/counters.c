@@ -1,5 +1,8 @@
-/* counters.c - open addressing in a table that begins small, because each row has its own. */
+/* counters.c - open addressing in a table that begins small, because each row has its
+ * own. */
 #include "bk-read/print/counters.h"
+
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -23,7 +26,7 @@ static bool
 grow(struct counters *c)
 {
 	uint32_t nslots = c->nslots > 0 ? 2 * c->nslots : SLOTS_MIN;
-	struct counters larger = {calloc(nslots, sizeof(*c->slots)), c->n,
+	struct counters larger = {xcalloc(nslots, sizeof(*c->slots)), c->n,
 	    nslots};
 
 	if (larger.slots == NULL)

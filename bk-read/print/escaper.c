@@ -2,6 +2,7 @@
 #include "bk-read/print/escaper.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 
 static bool
@@ -15,7 +16,7 @@ is_plain(struct bk_bytes text)
 }
 
 /* Escapes the control characters other than tabs. */
-static int
+static void
 put_literal(struct bk_buf *out, struct bk_bytes text)
 {
 	const uint8_t *tab;
@@ -23,34 +24,36 @@ put_literal(struct bk_buf *out, struct bk_bytes text)
 	while ((tab = memchr(text.data, '\t', text.len)) != NULL) {
 		size_t len = (size_t)(tab - text.data);
 
-		if (bk_put_printable(out, (struct bk_bytes){text.data, len}) ==
-			-1 ||
-		    bk_buf_put_u8(out, '\t') == -1)
-			return (-1);
+		xcheck(
+		    bk_put_printable(out, (struct bk_bytes){text.data, len}));
+		xbuf_put_u8(out, '\t');
 		text = (struct bk_bytes){tab + 1, text.len - len - 1};
 	}
-	return (bk_put_printable(out, text));
+	xcheck(bk_put_printable(out, text));
 }
 
-int
+void
 escaper_rewrite(struct escaper *e, char letter, struct bk_buf *out, size_t len)
 {
 	struct bk_bytes part = {out->data + out->end - len, len};
 
 	e->ends_line = part.data[len - 1] == '\n';
 	if ((e->scope != ESCAPES_ROW && letter != '{') || is_plain(part))
-		return (0);
+		return;
 	e->part.end = 0;
-	if (bk_buf_put(&e->part, part.data, len) == -1)
-		return (-1);
+	xbuf_put(&e->part, part.data, len);
 	part = bk_buf_content(&e->part);
 	out->end -= len;
-	if (letter == '\0')
-		return (put_literal(out, part));
+	if (letter == '\0') {
+		put_literal(out, part);
+		return;
+	}
 	/* In 8-bit encodings, the bytes from 0x80 to 0x9f are control characters. */
-	if (e->scope == ESCAPES_ROW || !bk_utf8_valid(part))
-		return (bk_put_escaped(out, part));
-	return (bk_put_printable(out, part));
+	if (e->scope == ESCAPES_ROW || !bk_utf8_valid(part)) {
+		xcheck(bk_put_escaped(out, part));
+		return;
+	}
+	xcheck(bk_put_printable(out, part));
 }
 
 void

@@ -1,4 +1,5 @@
-/* escaper.h - keeps the parts of a format from breaking a row or controlling a terminal. */
+/* escaper.h - keeps the parts of a format from breaking a row or controlling a
+ * terminal. */
 #ifndef READ_ESCAPER_H
 #define READ_ESCAPER_H
 
@@ -18,7 +19,7 @@ struct escaper {
 };
 
 /* Escapes a part of a format; see bk_part_fn. */
-int escaper_rewrite(struct escaper *e, char letter, struct bk_buf *out,
+void escaper_rewrite(struct escaper *e, char letter, struct bk_buf *out,
     size_t len);
 /* Removes the final newline of a row, which has been escaped by now. */
 void escaper_end_row(struct escaper *e, struct bk_buf *out);

@@ -1,6 +1,7 @@
 /* figures.c - formats figures in full for programs, and shortened for a terminal. */
 #include "bk-read/print/figures.h"
 
+#include "base/xalloc.h"
 #include "format/print/table.h"
 
 #include <float.h>
@@ -39,16 +40,14 @@ figures_put_json(struct bk_json *j, const struct summary *s)
 		    format(s, i, DECIMAL_DIGITS, "null", text));
 }
 
-bool
+void
 figures_put_tabs(struct bk_buf *line, const struct summary *s)
 {
 	char text[DECIMAL_TEXT];
-	bool ok = true;
 
-	for (enum figure i = 0; ok && i < FIGURES; i++)
-		ok = bk_buf_printf(line, "\t%s",
-			 format(s, i, DECIMAL_DIGITS, ABSENT, text)) != -1;
-	return (ok);
+	for (enum figure i = 0; i < FIGURES; i++)
+		xbuf_printf(line, "\t%s",
+		    format(s, i, DECIMAL_DIGITS, ABSENT, text));
 }
 
 /* Only a positive p99 has a bar. */
@@ -99,13 +98,12 @@ figures_put_columns(struct bk_buf *line, const struct figure_columns *c,
     const struct summary *s)
 {
 	char text[DECIMAL_TEXT];
-	bool ok = true;
 
-	for (enum figure i = 0; ok && i < FIGURES; i++)
-		ok = bk_buf_printf(line, "%*s", column_width(c, i),
-			 s != NULL ? format(s, i, c->ndigits, ABSENT, text) :
-				     names[i]) != -1;
-	return (ok);
+	for (enum figure i = 0; i < FIGURES; i++)
+		xbuf_printf(line, "%*s", column_width(c, i),
+		    s != NULL ? format(s, i, c->ndigits, ABSENT, text) :
+				names[i]);
+	return (true);
 }
 
 double

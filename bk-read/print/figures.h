@@ -13,15 +13,14 @@ struct figure_columns {
 };
 
 void figures_put_json(struct bk_json *j, const struct summary *s);
-/* Appends each figure after a tab. Returns false when out of memory. */
-bool figures_put_tabs(struct bk_buf *line, const struct summary *s);
+/* Appends each figure after a tab. */
+void figures_put_tabs(struct bk_buf *line, const struct summary *s);
 
 /* Extends the layout so that a summary fits. */
 void figures_measure(struct figure_columns *c, const struct summary *s);
 /* Returns the width of all columns, each with the gap before it. */
 int figures_width(const struct figure_columns *c);
-/* Appends the columns of a measured summary, or their titles for NULL. Returns false when
- * out of memory. */
+/* Appends the columns of a measured summary, or their titles for NULL. */
 bool figures_put_columns(struct bk_buf *line, const struct figure_columns *c,
     const struct summary *s);
 /* Returns the length of a measured summary's bar, from 0 to 1. */

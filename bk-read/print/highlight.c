@@ -1,6 +1,7 @@
 /* highlight.c - encloses matches in the escape sequences of a terminal. */
 #include "bk-read/print/highlight.h"
 
+#include "base/xalloc.h"
 #include "format/format.h"
 
 #include <stdlib.h>
@@ -33,7 +34,7 @@ unmark_controls(struct bk_bytes payload, bool *marks)
 bool
 highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out)
 {
-	bool *marks = calloc(payload.len + 1, sizeof(*marks));
+	bool *marks = xcalloc(payload.len + 1, sizeof(*marks));
 	bool ok = marks != NULL;
 
 	out->start = out->end = 0;

@@ -2,6 +2,7 @@
 #include "bk-read/print/output.h"
 
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-read/fields/field_list.h"
 #include "bk-read/fields/skipped_values.h"
 #include "bk-read/journal/short.h"
@@ -135,12 +136,10 @@ put_members(void *arg, struct bk_buf *b)
 	const struct output *out = arg;
 
 	if (out->marker != NULL &&
-	    matcher_ops.test(out->marker, out->entry->payload) == BK_MATCH &&
-	    bk_buf_printf(b, "\"match\":true,") == -1)
-		return (-1);
-	if (out->names && out->name != NULL &&
-	    bk_json_name(b, "name", bk_text_bytes(out->name)) == -1)
-		return (-1);
+	    matcher_ops.test(out->marker, out->entry->payload) == BK_MATCH)
+		xbuf_printf(b, "\"match\":true,");
+	if (out->names && out->name != NULL)
+		xcheck(bk_json_name(b, "name", bk_text_bytes(out->name)));
 	if (bk_json_number(b, "ledger", out->ledger_id) == -1 ||
 	    bk_json_number(b, "entry", out->entry->entry_id) == -1 ||
 	    bk_json_number(b, "size", (int64_t)out->entry->payload.len) == -1)
@@ -155,10 +154,8 @@ put_members(void *arg, struct bk_buf *b)
 struct output *
 output_new(const struct options *o)
 {
-	struct output *out = calloc(1, sizeof(*out));
+	struct output *out = xcalloc(1, sizeof(*out));
 
-	if (out == NULL)
-		return (NULL);
 	/* --fields needs -J, which has no keys. */
 	if ((o->output_keys.n > 0 &&
 		(out->fields = fields_new(&o->field_options,
@@ -262,16 +259,19 @@ escape_part(void *arg, char letter, struct bk_buf *b, size_t len)
 {
 	struct output *out = arg;
 
-	return (escaper_rewrite(&out->escaper, letter, b, len));
+	escaper_rewrite(&out->escaper, letter, b, len);
+	return (0);
 }
 
-/* Appends the current entry to `b`. Returns 0, or -1 when out of memory. */
-static int
+/* Appends the current entry to `b`. */
+static void
 put_entry(struct output *out, struct bk_buf *b)
 {
-	if (out->escaper.scope == ESCAPES_NOTHING)
-		return (bk_printer_put(&out->printer, out, out->text, b));
-	return (bk_format_put_parts(out->printer.format, value_of, escape_part,
+	if (out->escaper.scope == ESCAPES_NOTHING) {
+		xcheck(bk_printer_put(&out->printer, out, out->text, b));
+		return;
+	}
+	xcheck(bk_format_put_parts(out->printer.format, value_of, escape_part,
 	    out, b));
 }
 
@@ -312,9 +312,10 @@ output_render(struct output *out, const struct bk_read_entry *e,
 
 	if (form == SHORT_HIDDEN)
 		return (0);
-	if (form == SHORT_NO_MEMORY ||
-	    (out->printer.format != NULL && put_entry(out, b) == -1))
+	if (form == SHORT_NO_MEMORY)
 		return (-1);
+	if (out->printer.format != NULL)
+		put_entry(out, b);
 	escaper_end_row(&out->escaper, b);
 	count_unread(out);
 	return (1);
@@ -344,8 +345,7 @@ output_stats_value(const struct output *out, bool *is_unread)
 bool
 output_write(struct output *out, struct bk_env *env, struct bk_bytes bytes)
 {
-	if (bk_buf_put(out->buf, bytes.data, bytes.len) == -1)
-		out->error = ENOMEM;
+	xbuf_put(out->buf, bytes.data, bytes.len);
 	bk_async_stdout_schedule(out->async_stdout);
 	while (out->error == 0 && output_full(out))
 		(void)bk_event_wait(env, &out->progressed, BK_FOREVER);
@@ -379,14 +379,15 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	if (out->colours != NULL && len > 0 &&
 	    highlight(out->colours, out->text, &out->coloured))
 		out->text = bk_buf_content(&out->coloured);
-	if (form == SHORT_NO_MEMORY ||
-	    (separates && !out->in_line && bk_buf_printf(b, "--\n") == -1) ||
-	    put_entry(out, b) == -1) {
+	if (form == SHORT_NO_MEMORY) {
 		b->end = b->start + before;
 		out->error = ENOMEM;
 		out->failed(out->arg);
 		return (false);
 	}
+	if (separates && !out->in_line)
+		xbuf_printf(b, "--\n");
+	put_entry(out, b);
 	if (b->end > b->start)
 		out->in_line = b->data[b->end - 1] != '\n';
 	bk_async_stdout_schedule(out->async_stdout);

@@ -1,7 +1,8 @@
-/* stats.c - keeps bare numbers and durations apart, and reports what --stats leaves out. */
+/* stats.c - keeps bare numbers and durations apart, and reports what --stats leaves
+ * out. */
 #include "bk-read/print/stats.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -43,15 +44,13 @@ begin_change(struct stats *s, size_t row, enum amount_kind kind)
 	struct summary **summary;
 
 	if (row == s->nrows) {
-		if (BK_ARRAY_GROW(s->rows, s->nrows) == -1)
-			return (nullptr);
+		XARRAY_GROW(s->rows, s->nrows);
 		s->rows[s->nrows++] = (struct stats_row){0};
 		s->size += sizeof(*s->rows);
 	}
 	summary = slot_of(s, row, kind);
-	if (*summary == NULL &&
-	    (*summary = calloc(1, sizeof(**summary))) == NULL)
-		return (nullptr);
+	if (*summary == NULL)
+		*summary = xcalloc(1, sizeof(**summary));
 	s->size -= summary_size(*summary);
 	return (*summary);
 }

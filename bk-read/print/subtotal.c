@@ -5,6 +5,8 @@
  */
 #include "bk-read/print/subtotal.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 
 struct subtotals {
@@ -66,10 +68,8 @@ static struct subtotals *
 subtotals_new(struct run *run)
 {
 	const struct options *o = run->o;
-	struct subtotals *s = malloc(sizeof(*s));
+	struct subtotals *s = xmalloc(sizeof(*s));
 
-	if (s == nullptr)
-		return (nullptr);
 	*s = (struct subtotals){run, .out = output_new(o)};
 	if (s->out == nullptr ||
 	    (o->matcher != nullptr &&
@@ -131,8 +131,7 @@ count(void *state, void **counts, const struct bk_read_entry *e,
 	if (may_cause_warning(s, e))
 		return (false);
 	if (sub == nullptr) {
-		if ((*counts = sub = calloc(1, sizeof(*sub))) == nullptr)
-			return (false);
+		*counts = sub = xcalloc(1, sizeof(*sub));
 		tally_init_part(&sub->tally, s->run);
 	}
 	if (sub->tally.has_failed)
@@ -173,9 +172,9 @@ subtotals_sieve(struct run *run, struct subtotals **state)
 	    test};
 	struct bk_sieve *sieve;
 
-	if ((*state = subtotals_new(run)) == nullptr ||
-	    (sieve = bk_sieve_new(run->s->loop, &ops, *state)) == nullptr)
+	if ((*state = subtotals_new(run)) == nullptr)
 		return (nullptr);
+	sieve = xnonnull(bk_sieve_new(run->s->loop, &ops, *state));
 	bk_sieve_set_counter(sieve,
 	    &(struct bk_sieve_counter){count, counts_size, counts_free,
 		run->o->since, run->o->until});

@@ -4,6 +4,8 @@
  */
 #include "bk-read/print/summary.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 
@@ -83,21 +85,18 @@ value_of(int32_t bucket, struct decimal *d)
 		distance - EXPONENT_MAX, digits, digits + BUCKET_DIGITS});
 }
 
-static bool
+static void
 set_extreme(struct number *extreme, const struct number *n)
 {
 	size_t len = (size_t)(n->end - n->digits);
-	uint8_t *digits = realloc((void *)extreme->digits, len + 1);
+	uint8_t *digits = xrealloc((void *)extreme->digits, len + 1);
 
-	if (digits == NULL)
-		return (false);
 	memcpy(digits, n->digits, len);
 	*extreme = (struct number){n->sign, n->exponent, digits, digits + len};
-	return (true);
 }
 
 /* Adds `count` numbers to the count and the extremes. */
-static inline bool
+static inline void
 add_range(struct summary *s, int64_t count, const struct number *min,
     const struct number *max)
 {
@@ -105,8 +104,10 @@ add_range(struct summary *s, int64_t count, const struct number *min,
 	bool is_max = s->count == 0 || number_compare(max, &s->max) > 0;
 
 	s->count += count;
-	return ((!is_min || set_extreme(&s->min, min)) &&
-	    (!is_max || set_extreme(&s->max, max)));
+	if (is_min)
+		set_extreme(&s->min, min);
+	if (is_max)
+		set_extreme(&s->max, max);
 }
 
 bool
@@ -118,18 +119,22 @@ summary_add(struct summary *s, const struct number *n)
 	assert(summary_accepts(n));
 	decimal_set(&d, n);
 	trimmed = decimal_number(&d);
-	return (add_range(s, 1, &trimmed, &trimmed) &&
-	    add_to_sum(&s->limbs, &d) &&
-	    counters_add(&s->buckets, bucket_of(&d), 1));
+	add_range(s, 1, &trimmed, &trimmed);
+	if (add_to_sum(&s->limbs, &d) &&
+	    counters_add(&s->buckets, bucket_of(&d), 1))
+		return (true);
+	return (false);
 }
 
 bool
 summary_join(struct summary *s, const struct summary *other)
 {
 	assert(other->count > 0);
-	return (add_range(s, other->count, &other->min, &other->max) &&
-	    counters_join(&s->limbs, &other->limbs) &&
-	    counters_join(&s->buckets, &other->buckets));
+	add_range(s, other->count, &other->min, &other->max);
+	if (counters_join(&s->limbs, &other->limbs) &&
+	    counters_join(&s->buckets, &other->buckets))
+		return (true);
+	return (false);
 }
 
 size_t

@@ -2,6 +2,7 @@
 #include "bk-read/print/tally.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-read/print/intervals.h"
 
 #include <assert.h>
@@ -200,8 +201,8 @@ tally_render(struct tally *t, struct output *out, const struct bk_read_entry *e,
 	int result = -1;
 
 	t->key.end = 0;
-	if (bk_buf_put_u64(&t->key, 0) == 0)
-		result = output_render(out, e, ledger_id, name, lac, &t->key);
+	xbuf_put_u64(&t->key, 0);
+	result = output_render(out, e, ledger_id, name, lac, &t->key);
 	if (result == -1)
 		fail_for_memory(t);
 	return (result);

@@ -2,6 +2,7 @@
 #include "bk-read/print/tally_rows.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "bk-read/print/figures.h"
 #include "format/json.h"
 #include "format/print/table.h"
@@ -69,10 +70,11 @@ format_json(struct rows *r, const struct tally_row *row)
 		    0 :
 		    bk_control_length((struct bk_bytes){p, r->value.end - i});
 
-		if (n == 0)
-			ok = bk_buf_put_u8(&r->line, *p) != -1;
-		else
-			ok = bk_buf_printf(&r->line, "\\u%04x", p[n - 1]) != -1;
+		if (n == 0) {
+			xbuf_put_u8(&r->line, *p);
+		} else {
+			xbuf_printf(&r->line, "\\u%04x", p[n - 1]);
+		}
 		i += n == 2;
 	}
 	r->value.end = 0;
@@ -82,17 +84,20 @@ format_json(struct rows *r, const struct tally_row *row)
 static bool
 format_tabs(struct rows *r, const struct tally_row *row)
 {
-	return (bk_buf_printf(&r->line, "%s%s%" PRId64, r->time,
-		    r->has_times ? "\t" : "", row->count) != -1 &&
-	    (!r->has_figures || figures_put_tabs(&r->line, row->summary)) &&
-	    (!r->has_values || bk_buf_put_u8(&r->line, '\t') != -1) &&
-	    bk_buf_put(&r->line, row->value.data, row->value.len) != -1 &&
-	    bk_buf_put_u8(&r->line, '\n') != -1);
+	xbuf_printf(&r->line, "%s%s%" PRId64, r->time, r->has_times ? "\t" : "",
+	    row->count);
+	if (r->has_figures)
+		figures_put_tabs(&r->line, row->summary);
+	if (r->has_values)
+		xbuf_put_u8(&r->line, '\t');
+	xbuf_put(&r->line, row->value.data, row->value.len);
+	xbuf_put_u8(&r->line, '\n');
+	return (true);
 }
 
-/* Copies a value to r->value, with blanks for its tabs, whose width would depend on the
- * other columns. Returns false when out of memory. */
-static bool
+/* Copies a value to r->value, with blanks for its tabs, whose width would depend on
+ * the other columns. */
+static void
 expand_tabs(struct rows *r, struct bk_bytes value)
 {
 	size_t column = 0;
@@ -103,18 +108,17 @@ expand_tabs(struct rows *r, struct bk_bytes value)
 		struct bk_bytes cell = {p, (size_t)(end - p)};
 		size_t blanks;
 
-		if ((tab = memchr(p, '\t', cell.len)) == NULL)
-			return (bk_buf_put(&r->value, p, cell.len) != -1);
+		if ((tab = memchr(p, '\t', cell.len)) == NULL) {
+			xbuf_put(&r->value, p, cell.len);
+			return;
+		}
 		cell.len = (size_t)(tab - p);
-		if (bk_buf_put(&r->value, p, cell.len) == -1)
-			return (false);
+		xbuf_put(&r->value, p, cell.len);
 		column += bk_screen_fit(&cell, UINT16_MAX);
 		blanks = TAB_WIDTH - column % TAB_WIDTH;
 		column += blanks;
-		if (bk_buf_printf(&r->value, "%*s", (int)blanks, "") == -1)
-			return (false);
+		xbuf_printf(&r->value, "%*s", (int)blanks, "");
 	}
-	return (true);
 }
 
 /* Shortens the value into r->value, and returns its width, or -1 when out of memory. */
@@ -124,17 +128,15 @@ fit_value(struct rows *r, struct bk_bytes value, int columns)
 	struct bk_bytes text;
 	size_t width;
 
-	if (!expand_tabs(r, value))
-		return (-1);
+	expand_tabs(r, value);
 	text = bk_buf_content(&r->value);
 	width = bk_screen_fit(&text, (size_t)columns);
 	if (text.len == r->value.end)
 		return ((int)width);
 	width = bk_screen_fit(&text, (size_t)columns - strlen(ELLIPSIS));
 	r->value.end = text.len;
-	return (bk_buf_printf(&r->value, ELLIPSIS) == -1 ?
-		-1 :
-		(int)(width + strlen(ELLIPSIS)));
+	xbuf_printf(&r->value, ELLIPSIS);
+	return ((int)(width + strlen(ELLIPSIS)));
 }
 
 static bool
@@ -159,8 +161,12 @@ format_chart(struct rows *r, const struct tally_row *row)
 	    (width == 0 && r->value_width > 0 ? BK_TABLE_GAP : 0);
 
 	for (int i = 0; ok && bar > 0 && i < gap + bar; i++)
-		ok = bk_buf_put_u8(&r->line, i < gap ? ' ' : '#') != -1;
-	return (ok && bk_buf_put_u8(&r->line, '\n') != -1);
+		xbuf_put_u8(&r->line, i < gap ? ' ' : '#');
+	if (ok) {
+		xbuf_put_u8(&r->line, '\n');
+		return (true);
+	}
+	return (false);
 }
 
 static void

@@ -17,6 +17,7 @@
 #include "bk-read/read/verify.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/core/credentials.h"
 #include "client/core/encrypted_batch.h"
 #include "client/ledger/reader/replica_scan.h"
@@ -265,9 +266,7 @@ verify_fragment(struct verify *v, const struct bk_fragment *f, int64_t first)
 		v->members[i] = (struct member){.v = v,
 		    .bookie = f->bookies[i],
 		    .position = i,
-		    .scan = bk_scan_new(&config)};
-		if (v->members[i].scan == NULL)
-			status = BK_ENOMEM;
+		    .scan = xnonnull(bk_scan_new(&config))};
 	}
 	for (int64_t entry = first; status == BK_OK && entry <= v->last;
 	     entry++)

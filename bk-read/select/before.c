@@ -10,6 +10,7 @@
 #include "bk-read/select/before.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "meta/ledger/all_ledgers.h"
 
 #include <inttypes.h>
@@ -37,12 +38,11 @@ before_look_up(struct run *run)
 
 	if (o->nends == 0)
 		return (EX_OK);
-	if ((ids = calloc(o->nends, sizeof(*ids))) != NULL) {
-		for (size_t i = 0; i < o->nends; i++)
-			ids[i] = o->ends[i].at.ledger_id;
-		status = bk_ledgers_visit(run->s->client.tree, ids, o->nends,
-		    note_ledger, o->ends);
-	}
+	ids = xcalloc(o->nends, sizeof(*ids));
+	for (size_t i = 0; i < o->nends; i++)
+		ids[i] = o->ends[i].at.ledger_id;
+	status = bk_ledgers_visit(run->s->client.tree, ids, o->nends,
+	    note_ledger, o->ends);
 	free(ids);
 	return (status == BK_OK ? EX_OK : bk_runtime_fail(status, "--before"));
 }

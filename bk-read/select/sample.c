@@ -1,6 +1,7 @@
 /* sample.c - reads both ends of a few ledgers, and surveys their keys and values. */
 #include "bk-read/select/sample.h"
 
+#include "base/xalloc.h"
 #include "bk-read/fields/key_survey.h"
 #include "bk-read/fields/value_survey.h"
 
@@ -33,10 +34,8 @@ sample_new(const struct options *o, bool lists_values)
 {
 	size_t n;
 	const char *const *keys = where_keys(o->where, &n);
-	struct sample *s = malloc(sizeof(*s));
+	struct sample *s = xmalloc(sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	*s = (struct sample){o, key_survey_new(&o->field_options, keys, n),
 	    .values = value_survey_new(o->where, lists_values)};
 	if (s->keys != NULL && s->values != NULL)

@@ -9,6 +9,7 @@
  */
 #include "bk-read/select/scouts.h"
 
+#include "base/xalloc.h"
 #include "bk-read/select/selection.h"
 #include "client/core/lost.h"
 #include "client/index/index_search.h"
@@ -89,9 +90,9 @@ start_scout(struct selection *s, const struct scout_span *span)
 		NULL)
 		return (true);
 	if (run->nscouts >= bk_sieve_threads(run->sieve) + SPARE_SCOUTS ||
-	    run->scouted >= bk_sieve_progress(run->sieve) ||
-	    (scout = malloc(sizeof(*scout))) == NULL)
+	    run->scouted >= bk_sieve_progress(run->sieve))
 		return (false);
+	scout = xmalloc(sizeof(*scout));
 	*scout = (struct scout){.ledger_id = span->ledger_id,
 	    .entries = MIN(n, SCOUT_ENTRIES),
 	    .reader = bk_scout_new(span->reader, span->entries.first,
