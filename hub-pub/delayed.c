@@ -2,6 +2,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_delayed.h"
 #include "client/hub/hub_encrypt.h"
 #include "config/opt/confirm.h"
@@ -45,8 +46,8 @@ value_of(void *arg, char letter, struct bk_value *v)
 		break;
 	case 'h':
 		bk_buf_consume(&l->headers, bk_buf_len(&l->headers));
-		if (bk_headers_put_text(m->header, &l->headers) == 0)
-			bk_value_bytes(v, bk_buf_content(&l->headers));
+		xcheck(bk_headers_put_text(m->header, &l->headers));
+		bk_value_bytes(v, bk_buf_content(&l->headers));
 		break;
 	}
 }
@@ -57,17 +58,17 @@ put_members(void *arg, struct bk_buf *out)
 	const struct listing *l = arg;
 	const struct bk_hub_message *m = &l->row.message;
 
-	if (bk_json_name(out, "topic", bk_text_bytes(l->o->topic)) == -1 ||
-	    bk_json_number(out, "id", (int64_t)m->id) == -1 ||
+	xcheck(bk_json_name(out, "topic", bk_text_bytes(l->o->topic)));
+	if (bk_json_number(out, "id", (int64_t)m->id) == -1 ||
 	    bk_json_time(out, m->time_ms) == -1 ||
-	    bk_json_number(out, "due_ts", l->row.due_ms) == -1 ||
-	    bk_json_iso_time(out, "due", l->row.due_ms) == -1 ||
-	    bk_headers_put_members(m->header, out) == -1)
+	    bk_json_number(out, "due_ts", l->row.due_ms) == -1)
 		return (-1);
+	xcheck(bk_json_iso_time(out, "due", l->row.due_ms));
+	xcheck(bk_headers_put_members(m->header, out));
 	return (bk_json_number(out, "size", (int64_t)m->body.len));
 }
 
-static int
+static void
 put_row(struct listing *l)
 {
 	struct bk_printer printer = l->o->printer;
@@ -76,13 +77,14 @@ put_row(struct listing *l)
 
 	printer.value = value_of;
 	printer.members = put_members;
-	if (printer.json || printer.format != NULL)
-		return (bk_printer_put(&printer, l, m->body, &l->line));
+	if (printer.json || printer.format != NULL) {
+		xcheck(bk_printer_put(&printer, l, m->body, &l->line));
+		return;
+	}
 	bk_local_time(l->row.due_ms, false, due);
-	if (bk_buf_printf(&l->line, "%" PRIu64 "\t%s\t", m->id, due) == -1 ||
-	    bk_put_escaped(&l->line, m->body) == -1)
-		return (-1);
-	return (bk_buf_put_u8(&l->line, '\n'));
+	xbuf_printf(&l->line, "%" PRIu64 "\t%s\t", m->id, due);
+	xcheck(bk_put_escaped(&l->line, m->body));
+	xbuf_put_u8(&l->line, '\n');
 }
 
 /* A message whose body is unavailable is still listed, so that it can be cancelled. */
@@ -108,11 +110,7 @@ print_row(void *arg, const struct bk_hub_delayed *d)
 				       bk_status_text(status));
 		l->exit_status = bk_status_exit(status);
 	}
-	if (put_row(l) == -1) {
-		bk_log(BK_LOG_ERROR, "%s", bk_status_text(BK_ENOMEM));
-		l->exit_status = EX_OSERR;
-		return (false);
-	}
+	put_row(l);
 	if (bk_buf_len(&l->line) > 0)
 		(void)fwrite(bk_buf_head(&l->line), 1, bk_buf_len(&l->line),
 		    stdout);
@@ -170,7 +168,7 @@ confirm_all(const struct options *o)
 {
 	struct bk_buf name = {0};
 
-	(void)bk_put_escaped(&name, bk_text_bytes(o->topic));
+	xcheck(bk_put_escaped(&name, bk_text_bytes(o->topic)));
 	bk_confirm(o->yes, "cancel all delayed messages of %.*s",
 	    (int)bk_buf_len(&name), (const char *)bk_buf_head(&name));
 	bk_buf_fini(&name);

@@ -7,6 +7,7 @@
  */
 #include "hub-pub/json_line.h"
 
+#include "base/xalloc.h"
 #include "format/format.h"
 #include "format/headers.h"
 #include "format/json_scan.h"
@@ -43,17 +44,15 @@ type_of(struct bk_bytes value)
 	return (value.len > 0 ? value.data[0] : 'n');
 }
 
-/* Replace `out` with the decoded text of a string. Return false when out of memory. */
-static bool
+/* Replace `out` with the decoded text of a string. */
+static void
 unescape(struct bk_bytes text, struct bk_buf *out)
 {
 	uint8_t *to;
 
 	bk_buf_consume(out, bk_buf_len(out));
-	if ((to = bk_buf_reserve(out, text.len + 1)) == nullptr)
-		return (false);
+	to = xbuf_reserve(out, text.len + 1);
 	bk_buf_commit(out, bk_json_unescape(text, to));
-	return (true);
 }
 
 /* Replace `out` with a decoded string. Return false if `string` is not base64, or
@@ -65,10 +64,11 @@ decode_base64(struct json_line *j, struct bk_bytes string, struct bk_buf *out)
 	uint8_t *to;
 
 	bk_buf_consume(out, bk_buf_len(out));
-	if (type_of(string) != '"' ||
-	    !unescape(bk_json_unquote(string), &j->base64) ||
-	    (to = bk_buf_reserve(out, len)) == NULL ||
-	    sodium_base642bin(to, len, (const char *)bk_buf_head(&j->base64),
+	if (type_of(string) != '"')
+		return (false);
+	unescape(bk_json_unquote(string), &j->base64);
+	to = xbuf_reserve(out, len);
+	if (sodium_base642bin(to, len, (const char *)bk_buf_head(&j->base64),
 		bk_buf_len(&j->base64), NULL, &len, NULL,
 		sodium_base64_VARIANT_ORIGINAL) != 0)
 		return (false);
@@ -84,7 +84,8 @@ wrong_type(struct json_line *j, const char *key, const char *expected)
 	return (j->why);
 }
 
-/* Replace `out` with `encoded`, the value of `key_b64`, or else with `text`, that of `key`. */
+/* Replace `out` with `encoded`, the value of `key_b64`, or else with `text`, that of
+ * `key`. */
 static const char *
 get_bytes(struct json_line *j, const char *key, struct bk_bytes text,
     const char *key_b64, struct bk_bytes encoded, struct bk_buf *out)
@@ -98,7 +99,8 @@ get_bytes(struct json_line *j, const char *key, struct bk_bytes text,
 		return (NULL);
 	if (type_of(text) != '"')
 		return (wrong_type(j, key, "a string"));
-	return (unescape(bk_json_unquote(text), out) ? NULL : NO_MEMORY);
+	unescape(bk_json_unquote(text), out);
+	return (NULL);
 }
 
 static bool
@@ -119,10 +121,9 @@ get_exact_headers(struct json_line *j, struct bk_bytes pairs)
 	bool valid = type_of(pairs) == '[';
 
 	for (struct bk_json_member m; valid && bk_json_next(&scan, &m);)
-		if ((valid = decode_pair(j, m.value)) &&
-		    bk_hub_map_put(&j->map, bk_buf_content(&j->name),
-			bk_buf_content(&j->value)) == -1)
-			return (NO_MEMORY);
+		if ((valid = decode_pair(j, m.value)))
+			xcheck(bk_hub_map_put(&j->map, bk_buf_content(&j->name),
+			    bk_buf_content(&j->value)));
 	return (valid ?
 		NULL :
 		wrong_type(j, "headers_b64", "an array of pairs in base64"));
@@ -130,21 +131,20 @@ get_exact_headers(struct json_line *j, struct bk_bytes pairs)
 
 /* hub-sub encodes only the values that are not UTF-8. Any other header whose name ends
  * in "_b64" therefore has that name. */
-static int
+static void
 put_header(struct json_line *j, const struct bk_json_member *m)
 {
 	struct bk_bytes name;
 
-	if (!unescape(m->key, &j->name))
-		return (-1);
+	unescape(m->key, &j->name);
 	name = bk_buf_content(&j->name);
 	if (bk_header_has_b64_suffix(name) &&
 	    decode_base64(j, m->value, &j->value) &&
 	    !bk_utf8_valid(bk_buf_content(&j->value)))
 		name.len -= strlen("_b64");
-	else if (!unescape(bk_json_unquote(m->value), &j->value))
-		return (-1);
-	return (bk_hub_map_put(&j->map, name, bk_buf_content(&j->value)));
+	else
+		unescape(bk_json_unquote(m->value), &j->value);
+	xcheck(bk_hub_map_put(&j->map, name, bk_buf_content(&j->value)));
 }
 
 static const char *
@@ -163,8 +163,7 @@ get_headers(struct json_line *j, const struct members *line)
 		if (type_of(m.value) != '"')
 			return (
 			    wrong_type(j, "headers", "an object of strings"));
-		if (put_header(j, &m) == -1)
-			return (NO_MEMORY);
+		put_header(j, &m);
 	}
 	return (NULL);
 }
@@ -301,7 +300,8 @@ find_members(struct bk_bytes text, struct members *line)
 static int
 append_normal(const char *text, size_t len, void *normal)
 {
-	return (bk_buf_put(normal, text, len));
+	xbuf_put(normal, text, len);
+	return (0);
 }
 
 static const char *
@@ -363,13 +363,11 @@ invalid_json(struct json_line *j, const json_error_t *error)
 static const char *
 parse_with_nul_in_key(struct json_line *j, const char *text, size_t len)
 {
-	char *masked = calloc(1, len + 1);
+	char *masked = xcalloc(1, len + 1);
 	json_error_t error;
 	const char *why;
 	json_t *object;
 
-	if (masked == NULL)
-		return (NO_MEMORY);
 	memcpy(masked, text, len);
 	mask_nul_in_keys(masked);
 	if ((object = json_loadb(masked, len, DECODE_FLAGS, &error)) == NULL)

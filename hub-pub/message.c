@@ -6,6 +6,7 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_encrypt.h"
 #include "format/headers.h"
 #include "format/topic_name.h"
@@ -54,19 +55,17 @@ build_header(struct builder *k)
 	k->map.start = k->map.end = 0;
 	k->header.start = k->header.end = 0;
 	k->has_fixed = is_fixed;
-	if (bk_buf_len(fixed) > 0 &&
-	    bk_buf_put(&k->map, bk_buf_head(fixed), bk_buf_len(fixed)) == -1)
+	if (bk_buf_len(fixed) > 0)
+		xbuf_put(&k->map, bk_buf_head(fixed), bk_buf_len(fixed));
+	if (bk_headers_parse(k->headers, &k->map) == -1)
 		return (-1);
-	if (bk_headers_parse(k->headers, &k->map) == -1 ||
-	    (parsed.len > 0 &&
-		bk_buf_put(&k->map, parsed.data, parsed.len) == -1))
-		return (-1);
-	if (bk_buf_len(&k->map) > 0 &&
-	    bk_hub_header_put(&k->header, bk_buf_content(&k->map)) == -1)
-		return (-1);
-	return (k->o->keyring == NULL ?
-		0 :
-		bk_hub_header_put_encrypted(&k->header));
+	if (parsed.len > 0)
+		xbuf_put(&k->map, parsed.data, parsed.len);
+	if (bk_buf_len(&k->map) > 0)
+		xcheck(bk_hub_header_put(&k->header, bk_buf_content(&k->map)));
+	if (k->o->keyring != NULL)
+		xcheck(bk_hub_header_put_encrypted(&k->header));
+	return (0);
 }
 
 static const char *

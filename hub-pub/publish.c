@@ -2,6 +2,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_delayed.h"
 #include "client/hub/hub_unique.h"
 #include "format/headers.h"
@@ -85,9 +86,9 @@ add(void *arg, const struct bk_input_item *item, int64_t *ledger_id,
 	if (message_build(&p->builder, payload, &m, &why) == -1)
 		return (bk_ingest_reject(p->feed, item, why));
 	if (p->o->unique_key != 0) {
-		p->is_holding =
-		    bk_buf_put(&p->held, payload.data, payload.len) == 0;
-		return (p->is_holding ? 0 : -1);
+		xbuf_put(&p->held, payload.data, payload.len);
+		p->is_holding = true;
+		return (0);
 	}
 	if (send_message(p, &m,
 		bk_pending_pushed(bk_ingest_pending(p->feed))) == 0)
@@ -190,8 +191,8 @@ format_token(void *arg, char letter, struct bk_value *v)
 		break;
 	case 'h':
 		p->headers.start = p->headers.end = 0;
-		if (bk_headers_put_text(p->printed.header, &p->headers) == 0)
-			bk_value_bytes(v, bk_buf_content(&p->headers));
+		xcheck(bk_headers_put_text(p->printed.header, &p->headers));
+		bk_value_bytes(v, bk_buf_content(&p->headers));
 		break;
 	}
 }

@@ -5,6 +5,7 @@
 #include "hub-pub/publish.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "client/hub/hub_query.h"
 #include "config/opt/confirm.h"
 #include "format/format.h"
@@ -93,7 +94,7 @@ confirm_expiry(const struct options *o, struct bk_hubs **hubs, struct result *r)
 		exit(bk_refuse_uncounted(o->topic));
 	}
 	bk_hubs_close(*hubs);
-	(void)bk_put_escaped(&name, request.topic);
+	xcheck(bk_put_escaped(&name, request.topic));
 	bk_confirm(false,
 	    "delete %s%" PRIu64 " of the %" PRIu64 " retained messages of %.*s",
 	    e.precision, e.released, e.retained, (int)bk_buf_len(&name),
