@@ -6,6 +6,8 @@
 #include "connect/runtime.h"
 #include "tool/tally.h"
 
+#include "base/xalloc.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -49,8 +51,7 @@ count_input(const struct bk_input_spec *in)
 
 	if (!in->framing.line_time)
 		return (bk_tally(in, "entries", NULL, NULL));
-	if ((previews = calloc(n, sizeof(*previews))) == NULL)
-		return (bk_runtime_fail(BK_ENOMEM, "%s", "--line-time"));
+	previews = xcalloc(n, sizeof(*previews));
 	status = bk_tally(in, "entries", note_time, previews);
 	for (size_t i = 0; i < n && status == EX_OK; i++)
 		time_preview_print(&previews[i], n > 1 ? in->files[i] : NULL);

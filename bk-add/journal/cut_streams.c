@@ -1,7 +1,9 @@
-/* cut_streams.c - tracks the streams that are inside a line, and finds them again at a start. */
+/* cut_streams.c - tracks the streams that are inside a line, and finds them again at a
+ * start. */
 #include "bk-add/journal/cut_streams.h"
 
 #include "base/text/prefix.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/rules/rule_text.h"
 #include "format/journal_json.h"
 
@@ -82,8 +84,8 @@ set_cut(struct cut_streams *s, struct stream_name name, bool is_cut)
 	size_t i = index_of(s, name);
 
 	if (is_cut && i == s->n) {
-		s->all =
-		    rules_require(reallocarray(s->all, i + 1, sizeof(*s->all)));
+		s->all = rules_require(
+		    xreallocarray(s->all, i + 1, sizeof(*s->all)));
 		s->all[s->n++] = name;
 	} else if (!is_cut && i < s->n) {
 		s->all[i] = s->all[--s->n];

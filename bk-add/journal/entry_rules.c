@@ -1,6 +1,7 @@
 /* entry_rules.c - applies --omit and --mask to the entries of the journal. */
 #include "bk-add/journal/journal_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-add/writer/rules/line_rules.h"
 #include "format/journal_json.h"
 
@@ -66,7 +67,8 @@ entry_rules_omit(struct journal *j, const struct stamp *entry,
 	    stamp_same_entry(entry, &j->omitted) || journal_rules_omit(line));
 }
 
-/* Replace the hash in the cursor by one digit, because its length also depends on the fields. */
+/* Replace the hash in the cursor by one digit, because its length also depends on the
+ * fields. */
 static void
 hide_hash(struct journalctl *source, struct bk_bytes line)
 {
@@ -88,7 +90,7 @@ hide_hash(struct journalctl *source, struct bk_bytes line)
 	journalctl_consume(source, digits - 1);
 }
 
-bool
+void
 entry_rules_mask(struct journal *j, const struct stamp *entry,
     struct journalctl *source)
 {
@@ -104,8 +106,7 @@ entry_rules_mask(struct journal *j, const struct stamp *entry,
 	}
 	if (rules_have_mask()) {
 		j->unmasked.end = 0;
-		if (bk_buf_put(&j->unmasked, line.data, line.len) == -1)
-			return (false);
+		xbuf_put(&j->unmasked, line.data, line.len);
 		journal_rules_mask(bk_buf_head(&source->output), line.len,
 		    cuts);
 		is_masked = !bk_bytes_equal(line, bk_buf_content(&j->unmasked));
@@ -113,7 +114,6 @@ entry_rules_mask(struct journal *j, const struct stamp *entry,
 	/* The remaining parts must fit the stored ones, even if the rules have changed. */
 	if (is_begun(j, entry, &split) ? split.hash == HIDDEN_HASH : is_masked)
 		hide_hash(source, line);
-	return (true);
 }
 
 void

@@ -1,8 +1,8 @@
 /* files.c - examines the files that the debug messages of journalctl name. */
 #include "bk-add/journal/files.h"
 
-#include "base/array.h"
 #include "base/file/path.h"
+#include "base/xalloc.h"
 #include "bk-add/journal/boots.h"
 #include "bk-add/writer/fs/fs.h"
 #include "bk-add/writer/loss/loss.h"
@@ -56,8 +56,8 @@ report(struct journal_files *f, const char *path, const char *why)
 	for (size_t i = 0; i < f->nreported; i++)
 		if (f->reported[i] == info.inode)
 			return;
-	if (BK_ARRAY_GROW(f->reported, f->nreported) == 0)
-		f->reported[f->nreported++] = info.inode;
+	XARRAY_GROW(f->reported, f->nreported);
+	f->reported[f->nreported++] = info.inode;
 	loss_warn("%s: journal entries may be missing: %s: %s", f->log, path,
 	    why);
 }
@@ -166,7 +166,8 @@ has_other_boot(const struct span *s)
 	return (found);
 }
 
-/* One machine's boots can overlap too if its clock is wrong, but it has one current file. */
+/* One machine's boots can overlap too if its clock is wrong, but it has one current
+ * file. */
 bool
 journal_files_have_several_writers(const struct outline *o)
 {

@@ -159,9 +159,9 @@ void entry_rules_count(struct journal *j, const struct stamp *entry,
 /* Return whether --omit drops the entry `line`. */
 bool entry_rules_omit(struct journal *j, const struct stamp *entry,
     struct bk_bytes line);
-/* Apply --mask to the next line of `source`, which will be stored and whose start may move.
- * Return false if out of memory. */
-bool entry_rules_mask(struct journal *j, const struct stamp *entry,
+/* Apply --mask to the next line of `source`, which will be stored and whose start may
+ * move. */
+void entry_rules_mask(struct journal *j, const struct stamp *entry,
     struct journalctl *source);
 /* Move the position to j->omitted, as if it were stored. All entries must be stored. */
 void entry_rules_pass_omitted(struct journal *j);

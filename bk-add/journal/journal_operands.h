@@ -15,7 +15,7 @@ struct words {
 	size_t n;
 };
 
-/* Append a word. Exit if out of memory. */
+/* Append a word. */
 void words_add(struct words *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void words_fini(struct words *w);

@@ -8,8 +8,8 @@
 
 struct http;
 
-/* `wake` is triggered when a request is queued. The health check fails while `waiting` shows a
- * wait. Return NULL if out of memory. */
+/* `wake` is triggered when a request is queued. The health check fails while `waiting`
+ * shows a wait. */
 struct http *http_new(struct bk_loop *loop, const struct waiting *waiting,
     const struct endpoints *e, struct bk_wake *wake);
 /* Refuse the remaining requests, and free `h`. */

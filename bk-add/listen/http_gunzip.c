@@ -1,6 +1,8 @@
 /* http_gunzip.c - passes the blocks of an evbuffer to ISA-L. */
 #include "bk-add/listen/http_gunzip.h"
 
+#include "base/xalloc.h"
+
 #include <event2/buffer.h>
 #include <isa-l/igzip_lib.h>
 #include <stdlib.h>
@@ -53,7 +55,7 @@ inflate_member(struct gunzip *g, struct evbuffer *in, struct evbuffer *out,
 enum bk_status
 http_gunzip(struct evbuffer *in, struct evbuffer *out, size_t max)
 {
-	struct gunzip *g = calloc(1, sizeof(*g));
+	struct gunzip *g = xcalloc(1, sizeof(*g));
 	enum bk_status status = g != NULL ? BK_OK : BK_ENOMEM;
 
 	while (status == BK_OK && evbuffer_get_length(in) > 0)

@@ -1,9 +1,11 @@
 /* http_standby.c - runs a second event loop, whose server replies with 503. */
 #include "bk-add/listen/http_standby.h"
 
+#include "base/xalloc.h"
 #include "bk-add/listen/http.h"
 
-/* During an ordinary start, the connections wait in the kernel's queue for the real server. */
+/* During an ordinary start, the connections wait in the kernel's queue for the real
+ * server. */
 #define DELAY (5 * BK_SECOND)
 /* This limit leaves descriptors for connecting to the cluster. */
 #define CONNECTIONS 64
@@ -30,10 +32,10 @@ http_standby_start(struct http_standby *s, const struct endpoints *e)
 {
 	if (e->nhttp == 0)
 		return (0);
-	if (bk_loop_thread_init(&s->thread) == -1 ||
-	    (s->begin = bk_timer_new(s->thread.loop, on_begin, s)) == NULL ||
-	    (s->server = http_listen(s->thread.loop, e, on_request, s)) == NULL)
+	if (bk_loop_thread_init(&s->thread) == -1)
 		return (-1);
+	s->begin = xnonnull(bk_timer_new(s->thread.loop, on_begin, s));
+	s->server = http_listen(s->thread.loop, e, on_request, s);
 	bk_timer_set(s->begin, DELAY);
 	return (bk_loop_thread_start(&s->thread));
 }

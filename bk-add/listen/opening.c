@@ -1,6 +1,7 @@
 /* opening.c - collects the first line of a connection until it shows the protocol. */
 #include "bk-add/listen/opening.h"
 
+#include "base/xalloc.h"
 #include "bk-add/listen/syslog_nul.h"
 
 #include <fnmatch.h>
@@ -49,14 +50,11 @@ opening_put(struct opening *o, struct bk_bytes input)
 
 	if (newline != NULL)
 		len = (size_t)(newline + 1 - input.data);
-	if (bk_buf_put(&o->line, input.data, len) == -1 ||
-	    bk_buf_put(&o->line, "", 1) == -1) {
-		o->protocol = PROTOCOL_OTHER;
-	} else {
-		o->line.end--;
-		o->protocol = classify((const char *)bk_buf_head(&o->line),
-		    newline != NULL || bk_buf_len(&o->line) == LINE_LIMIT);
-	}
+	xbuf_put(&o->line, input.data, len);
+	xbuf_put(&o->line, "", 1);
+	o->line.end--;
+	o->protocol = classify((const char *)bk_buf_head(&o->line),
+	    newline != NULL || bk_buf_len(&o->line) == LINE_LIMIT);
 	if (o->protocol != PROTOCOL_UNDECIDED)
 		bk_buf_fini(&o->line);
 }

@@ -46,13 +46,13 @@ struct receiver {
 	bool has_ended, had_rest; /* save_rest() has run, and its result. */
 };
 
-/* Apply --with-sender to the entry. Return -1 if out of memory. */
-int receiver_prepare_entry(struct receiver *r, struct bk_bytes prefix,
+/* Apply --with-sender to the entry. */
+void receiver_prepare_entry(struct receiver *r, struct bk_bytes prefix,
     struct bk_input_item *item);
 
-/* Note the monotonic arrival time of the entry that the writer gets next. It also applies to
- * the entries that the writer takes directly from a splitter. Return -1 if out of memory. */
-int rescue_note(struct receiver *r, const struct bk_input_item *item,
+/* Note the monotonic arrival time of the entry that the writer gets next. It also
+ * applies to the entries that the writer takes directly from a splitter. */
+void rescue_note(struct receiver *r, const struct bk_input_item *item,
     int64_t time);
 /* Save the unstored lines at the end of the run. Return false after logging a failure. */
 bool rescue_run(struct receiver *r);

@@ -2,6 +2,7 @@
 #include "bk-add/listen/replay.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/append/backward.h"
 #include "bk-add/writer/append/tracker.h"
 #include "client/core/placement.h"
@@ -59,11 +60,7 @@ skip_in_flight(struct saved_file *f, struct backward *b, int64_t last)
 	if (n == 0 || !saved_file_get(f, &line))
 		return (BK_OK);
 	/* The reader's decryption would overwrite the line. */
-	if (bk_buf_put(&c.expected, line.payload.data, line.payload.len) ==
-	    -1) {
-		saved_file_seek(f, 0);
-		return (BK_ENOMEM);
-	}
+	xbuf_put(&c.expected, line.payload.data, line.payload.len);
 	status = bk_reader_open(&b->s->client, f->ledger_id, &params->password,
 	    &reader);
 	if (status == BK_OK)

@@ -3,6 +3,7 @@
 
 #include "base/file/dir.h"
 #include "base/file/own_file.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/loss/loss.h"
 #include "crypto/encrypt.h"
 
@@ -31,7 +32,8 @@ sealing_id(const struct saved_file *f)
 	return (-2 - saved_file_short_id(f));
 }
 
-/* The checksum starts from the file's id, so that a payload is never mistaken for a record. */
+/* The checksum starts from the file's id, so that a payload is never mistaken for a
+ * record. */
 static uint32_t
 checksum(const struct saved_file *f, const void *data, size_t len)
 {
@@ -72,21 +74,20 @@ write_header(struct saved_file *f)
 	const char *texts[] = {owner->o->target,
 	    owner->instance != NULL ? owner->instance : "", owner->cluster};
 	struct bk_buf *b = &f->buf;
-	int failed;
 
 	b->start = b->end = 0;
-	failed = bk_buf_put(b, MAGIC, MAGIC_SIZE);
-	failed |= bk_buf_put_u32(b, VERSION);
-	failed |= bk_buf_put_u32(b, f->is_sealed ? FLAG_SEALED : 0);
-	failed |= bk_buf_put_u64(b, f->id);
-	failed |= bk_buf_put_u64(b, (uint64_t)f->ledger_id);
-	failed |= bk_buf_put_u64(b, f->count);
+	xbuf_put(b, MAGIC, MAGIC_SIZE);
+	xbuf_put_u32(b, VERSION);
+	xbuf_put_u32(b, f->is_sealed ? FLAG_SEALED : 0);
+	xbuf_put_u64(b, f->id);
+	xbuf_put_u64(b, (uint64_t)f->ledger_id);
+	xbuf_put_u64(b, f->count);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++) {
-		failed |= bk_buf_put_u16(b, (uint16_t)strlen(texts[i]));
-		failed |= bk_buf_put(b, texts[i], strlen(texts[i]));
+		xbuf_put_u16(b, (uint16_t)strlen(texts[i]));
+		xbuf_put(b, texts[i], strlen(texts[i]));
 	}
-	failed |= bk_buf_put_u32(b, checksum(f, b->data, b->end));
-	return (failed != 0 ? -1 : write_buffer(f, 0));
+	xbuf_put_u32(b, checksum(f, b->data, b->end));
+	return (write_buffer(f, 0));
 }
 
 int
@@ -107,10 +108,8 @@ saved_file_put(struct saved_file *f, const struct saved_line *line)
 {
 	size_t len =
 	    line->payload.len + (f->is_sealed ? BK_ENCRYPT_OVERHEAD : 0);
-	uint8_t *head = bk_buf_reserve(&f->buf, RECORD_HEAD + len), *body;
+	uint8_t *head = xbuf_reserve(&f->buf, RECORD_HEAD + len), *body;
 
-	if (head == NULL)
-		return (-1);
 	body = head + RECORD_HEAD;
 	if (f->is_sealed)
 		bk_encrypt_entry(f->owner->o->params.keyring, sealing_id(f),
@@ -168,7 +167,8 @@ read_at(struct saved_file *f, off_t offset, size_t len)
 		NULL);
 }
 
-/* Decode the record at f->offset, and move past it, or by one byte if none begins there. */
+/* Decode the record at f->offset, and move past it, or by one byte if none begins
+ * there. */
 static enum bk_status
 read_record(struct saved_file *f, struct saved_line *line)
 {
@@ -327,7 +327,7 @@ saved_files_open(const struct saved_owner *owner, size_t *n)
 	struct dirent **names = NULL;
 	int count = scandir(owner->dir, &names, NULL, versionsort);
 	struct saved_file *files =
-	    count > 0 ? calloc((size_t)count, sizeof(*files)) : NULL;
+	    count > 0 ? xcalloc((size_t)count, sizeof(*files)) : NULL;
 
 	*n = 0;
 	for (int i = 0; i < count; i++) {

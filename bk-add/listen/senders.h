@@ -6,7 +6,7 @@
 
 struct senders;
 
-/* `wake` is triggered when a sender wants a turn. Return NULL if out of memory. */
+/* `wake` is triggered when a sender wants a turn. */
 struct senders *senders_new(struct bk_loop *loop, const struct options *o,
     struct bk_wake *wake);
 /* Reset the remaining connections, and free `s`. */

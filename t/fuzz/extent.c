@@ -57,8 +57,7 @@ walk(struct bk_bytes extent, const struct index_entry *r)
 			abort();
 		batch = bk_buf_content(&converted);
 	}
-	if ((x = loaded_extent_copy(r, batch)) == NULL)
-		abort();
+	x = loaded_extent_copy(r, batch);
 	if (loaded_extent_open(x, &zstd) == 0) {
 		if (loaded_batch_ids(batch, &zstd, &ids) == -1)
 			abort();

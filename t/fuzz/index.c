@@ -45,8 +45,6 @@ walk(struct index *ix, enum index_kind kind)
 	struct index_entry record;
 	struct bk_bytes bytes;
 
-	if (c == NULL)
-		return;
 	if (kind == INDEX_ENTRIES)
 		while (index_cursor_entry(c, &record) == 1)
 			continue;

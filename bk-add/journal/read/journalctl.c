@@ -2,6 +2,7 @@
 #include "bk-add/journal/read/journalctl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -217,11 +218,9 @@ journalctl_stop(struct journalctl *c)
 static enum bk_input_result
 read_more(struct journalctl *c)
 {
-	uint8_t *to = bk_buf_reserve(&c->output, READ_SIZE);
+	uint8_t *to = xbuf_reserve(&c->output, READ_SIZE);
 	ssize_t n;
 
-	if (to == NULL)
-		return (journalctl_fail(c, EX_OSERR, strerror(ENOMEM)));
 	if ((n = read(c->fd, to, READ_SIZE)) > 0) {
 		bk_buf_commit(&c->output, (size_t)n);
 		c->reads++;
@@ -274,8 +273,7 @@ sort_line(struct journalctl *c)
 		if (c->ready > 0 || before.number <= entry.number)
 			break;
 	}
-	if ((spare = bk_buf_reserve(&c->output, len)) == NULL)
-		return (journalctl_fail(c, EX_OSERR, strerror(ENOMEM)));
+	spare = xbuf_reserve(&c->output, len);
 	head = bk_buf_head(&c->output);
 	memcpy(spare, head + c->sorted, len);
 	memmove(head + to + len, head + to, c->sorted - to);

@@ -1,8 +1,8 @@
 /* outline.c - lists the files of the journal, and divides them into spans. */
 #include "bk-add/journal/read/outline.h"
 
-#include "base/array.h"
 #include "base/file/path.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/fs/fs.h"
 
 #include <dirent.h>
@@ -42,12 +42,12 @@ on_header(void *arg, struct bk_bytes line)
 	path = (struct bk_bytes){line.data + label, line.len - label};
 	while (*f != NULL && !bk_bytes_equal(path, bk_text_bytes((*f)->path)))
 		f = &(*f)->next;
-	if (*f == NULL && (*f = calloc(1, sizeof(**f))) != NULL)
-		(*f)->path = strndup((const char *)path.data, path.len);
-	if (*f == NULL || (*f)->path == NULL)
-		l->failed = true;
-	else
-		(*f)->is_listed = true;
+	if (*f == NULL) {
+		*f = xcalloc(1, sizeof(**f));
+		(*f)->path = xstrndup((const char *)path.data, path.len);
+	}
+
+	(*f)->is_listed = true;
 	return (!l->failed);
 }
 
@@ -72,7 +72,7 @@ drop_spans(struct outline *o, const struct outline_file *f)
 }
 
 /* journald puts "@" into the name of every file that it sets aside. */
-static bool
+static void
 note_vanished(struct outline *o)
 {
 	for (size_t i = 0; i < o->nspans; i++) {
@@ -83,12 +83,10 @@ note_vanished(struct outline *o)
 		    (!f->seen.is_archived &&
 			strchr(bk_base_name(f->path), '@') == NULL))
 			continue;
-		if (BK_ARRAY_GROW(o->vanished, o->nvanished) == -1 ||
-		    (v.path = strdup(f->path)) == NULL)
-			return (false);
+		XARRAY_GROW(o->vanished, o->nvanished);
+		v.path = xstrdup(f->path);
 		o->vanished[o->nvanished++] = v;
 	}
-	return (true);
 }
 
 void
@@ -189,7 +187,7 @@ list_files(struct outline *o, struct journalctl *c)
 	/* A vacuum during the listing causes diagnostics, or even a failure. */
 	status = journalctl_query(c, MAY_FAIL,
 	    (const char *[]){"--header", NULL}, on_header, &l);
-	l.failed |= !note_vanished(o);
+	note_vanished(o);
 	sweep(o);
 	if (l.failed)
 		return (journalctl_out_of_memory(c));
@@ -229,8 +227,7 @@ add_spans(struct outline *o, struct outline_file *f, const struct table *t)
 			    &s.first);
 		if (!table_get(t, s.end - 1, &s.last))
 			return (EIO);
-		if (BK_ARRAY_GROW(o->spans, o->nspans) == -1)
-			return (ENOMEM);
+		XARRAY_GROW(o->spans, o->nspans);
 		o->spans[o->nspans++] = s;
 	}
 	return (0);
@@ -300,8 +297,8 @@ collect_boots(struct outline *o)
 			b++;
 		if (b < o->nboots && !stamp_precedes(&o->boots[b], last))
 			continue;
-		if (b == o->nboots && BK_ARRAY_GROW(o->boots, o->nboots) == -1)
-			return (ENOMEM);
+		if (b == o->nboots)
+			XARRAY_GROW(o->boots, o->nboots);
 		o->nboots += b == o->nboots;
 		o->boots[b] = *last;
 	}
@@ -338,9 +335,10 @@ outline_update(struct outline *o, struct journalctl *c)
 		if (status != BK_OK || (status = probe(o, c)) != BK_OK)
 			return (status);
 		/* The second pass finds every entry that precedes one of the first. */
-		if ((error = examine_files(o, lists)) == 0 &&
-		    (error = collect_boots(o)) == 0)
+		if ((error = examine_files(o, lists)) == 0) {
+			collect_boots(o);
 			error = examine_files(o, false);
+		}
 		if (error == ENOMEM)
 			return (journalctl_out_of_memory(c));
 		if (outline_has_rotated(o))

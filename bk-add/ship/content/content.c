@@ -2,6 +2,7 @@
 #include "bk-add/ship/content/content_impl.h"
 
 #include "base/file/access_error.h"
+#include "base/xalloc.h"
 #include "format/split/file_magic.h"
 
 #include <errno.h>
@@ -12,11 +13,9 @@
 struct content *
 content_new(const char *path, const struct file_info *info)
 {
-	struct content *c = malloc(sizeof(*c));
+	struct content *c = xmalloc(sizeof(*c));
 
-	if (c == NULL)
-		return (NULL);
-	*c = (struct content){.path = strdup(path), .info = *info, .fd = -1};
+	*c = (struct content){.path = xstrdup(path), .info = *info, .fd = -1};
 	if (c->path != NULL)
 		return (c);
 	free(c);

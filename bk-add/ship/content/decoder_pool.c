@@ -2,6 +2,7 @@
 #include "bk-add/ship/content/content_impl.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "loop/core/loop.h"
 
 #include <stdlib.h>
@@ -57,7 +58,8 @@ memory_of_turns(void)
 	return (total);
 }
 
-/* Drop the decoders without a turn that exceed the limit, except for the `spared` latest. */
+/* Drop the decoders without a turn that exceed the limit, except for the `spared`
+ * latest. */
 static void
 trim_decoders(int spared)
 {
@@ -84,7 +86,7 @@ content_use_decoder(struct content *c)
 	} else {
 		/* Spare the latest decoder, whose file may be compared with this one. */
 		trim_decoders(1);
-		c->decoder = d = calloc(1, sizeof(*d));
+		c->decoder = d = xcalloc(1, sizeof(*d));
 		content_require_memory(c, d != NULL);
 		d->owner = c;
 		d->at_boundary = true;

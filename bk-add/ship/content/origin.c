@@ -2,6 +2,7 @@
 #include "bk-add/ship/content/origin.h"
 
 #include "base/file/path.h"
+#include "base/xalloc.h"
 #include "client/name/shipper_state.h"
 
 #include <bsd/string.h>
@@ -148,7 +149,7 @@ origin_set(struct bk_ledger_meta *m, const struct origin *o)
 
 	memcpy(v + FIXED_FIELDS, o->directories, sizeof(o->directories));
 	for (size_t i = 0; i < FIELDS; i++)
-		failed |= bk_buf_printf(&text, "%" PRIx64 " ", v[i]);
+		xbuf_printf(&text, "%" PRIx64 " ", v[i]);
 	if ((failed |= bk_buf_printf(&text, "%s", o->path)) == 0)
 		failed = bk_ledger_meta_set_custom(m, ORIGIN_KEY,
 		    bk_buf_head(&text), bk_buf_len(&text));

@@ -15,8 +15,8 @@ struct fileset *fileset_new(struct shipping *all);
 void fileset_free(struct fileset *set);
 
 /* Record that the log `name` exists. Call this for all logs before the first
- * fileset_advance(). Return -1 if out of memory. */
-int fileset_note_log(struct fileset *set, const char *name);
+ * fileset_advance(). */
+void fileset_note_log(struct fileset *set, const char *name);
 /* The first run of a pattern is the creation of its oldest log. If that time is
  * needed, pass the Unix time in nanoseconds at which each log of the pattern was
  * created to fileset_note_run(). fileset_each_log() selects those from `names`. */

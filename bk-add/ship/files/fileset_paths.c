@@ -7,6 +7,7 @@
  */
 #include "bk-add/ship/files/fileset_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-add/ship/source/names.h"
 
 #include <stdlib.h>
@@ -120,10 +121,7 @@ add_trail(struct fileset *set, uint64_t key, uint64_t moves, const char *log,
 
 	if (key == 0 || (old != NULL && old->moves > moves))
 		return;
-	if ((t = calloc(1, sizeof(*t) + log_size + path_size)) == NULL) {
-		set->status = bk_runtime_fail(BK_ENOMEM, "%s", log);
-		return;
-	}
+	t = xcalloc(1, sizeof(*t) + log_size + path_size);
 	t->key = key;
 	t->moves = moves;
 	memcpy(t->log, log, log_size);
@@ -241,9 +239,7 @@ file_find_predecessor(struct file *f)
 		}
 	}
 	free(f->predecessor.log);
-	f->predecessor.log = strdup(t->log);
+	f->predecessor.log = xstrdup(t->log);
 	f->predecessor.place = t->key % 2 != 0 ? t->key : 0;
-	if (f->predecessor.log == NULL)
-		f->set->status = bk_runtime_fail(BK_ENOMEM, "%s", f->path);
 	return (NULL);
 }

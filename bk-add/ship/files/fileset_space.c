@@ -6,8 +6,8 @@
  */
 #include "bk-add/ship/files/fileset_impl.h"
 
-#include "base/array.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
@@ -33,8 +33,8 @@ collect(void *arg, const struct deleted_file *d)
 {
 	struct deleted_files *files = arg;
 
-	if (BK_ARRAY_GROW(files->all, files->n) == 0)
-		files->all[files->n++] = *d;
+	XARRAY_GROW(files->all, files->n);
+	files->all[files->n++] = *d;
 }
 
 static int

@@ -16,8 +16,7 @@
 
 struct resume;
 
-/* Create the state for resuming the file o->source. Return NULL if out of
- * memory. */
+/* Create the state for resuming the file o->source. */
 struct resume *resume_new(struct bk_runtime *s, const struct options *o,
     struct follow *follow);
 void resume_free(struct resume *r);

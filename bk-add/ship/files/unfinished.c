@@ -1,4 +1,5 @@
-/* unfinished.c - compares the position of an absent named file with its rotated versions. */
+/* unfinished.c - compares the position of an absent named file with its rotated
+ * versions. */
 #include "bk-add/ship/files/unfinished.h"
 
 #include "bk-add/ship/files/exclude.h"
@@ -10,7 +11,8 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* Return whether two directories, which end in a slash, differ in at most one component. */
+/* Return whether two directories, which end in a slash, differ in at most one
+ * component. */
 static bool
 fit_one_wildcard(const char *a, const char *b)
 {
@@ -96,7 +98,8 @@ try_path(void *arg, const char *path, int error)
 
 	if (error != 0 || fs_stat(path, FS_DIRECTORY, &info) != 0) {
 		try_file(search, path);
-	} else if ((d = directory_acquire(search->watch, path)) != NULL) {
+	} else {
+		d = directory_acquire(search->watch, path);
 		if (directory_list(search->watch, d) == 0)
 			directory_find_related(d, search->base, try_entry,
 			    search);

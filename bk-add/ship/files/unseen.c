@@ -1,6 +1,8 @@
 /* unseen.c - the set of the matching files that no scan has found yet. */
 #include "bk-add/ship/files/unseen.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -31,12 +33,10 @@ find(struct unseen *set, const char *path)
 static void
 add(struct unseen *set, const char *path)
 {
-	struct unseen_file *f = calloc(1, sizeof(*f));
+	struct unseen_file *f = xcalloc(1, sizeof(*f));
 
-	if (f != NULL && (f->path = strdup(path)) != NULL)
-		(void)RB_INSERT(unseen, set, f);
-	else
-		free(f);
+	f->path = xstrdup(path);
+	(void)RB_INSERT(unseen, set, f);
 }
 
 static void

@@ -8,6 +8,8 @@
  */
 #include "bk-add/ship/follow/follow_impl.h"
 
+#include "base/xalloc.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -41,9 +43,8 @@ read_ahead(struct follow *f)
 	struct reader *r = f->reader;
 	size_t kept = 0;
 
-	if (r->ahead == nullptr &&
-	    (r->ahead = malloc(BK_OFFER_MAX * sizeof(*r->ahead))) == nullptr)
-		return;
+	if (r->ahead == nullptr)
+		r->ahead = xmalloc(BK_OFFER_MAX * sizeof(*r->ahead));
 	if (bk_splitter_dater(r->splitter) != nullptr)
 		bk_splitter_offer(r->splitter, copy_entries, r);
 	else

@@ -6,7 +6,7 @@
  */
 #include "bk-add/ship/history/history_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "bk-add/ship/content/progress_mark.h"
 #include "bk-add/ship/history/versions.h"
 #include "bk-add/ship/source/names.h"
@@ -17,19 +17,17 @@ struct recall {
 	bool is_needed, is_complete, failed;
 };
 
-bool
+void
 copies_remember(struct history *h, const struct progress *p)
 {
 	for (size_t i = 0; i < h->nimported; i++)
 		if (h->imported[i].id == p->id) {
 			if (p->offset > h->imported[i].offset)
 				h->imported[i] = *p;
-			return (true);
+			return;
 		}
-	if (BK_ARRAY_GROW(h->imported, h->nimported) == -1)
-		return (false);
+	XARRAY_GROW(h->imported, h->nimported);
 	h->imported[h->nimported++] = *p;
-	return (true);
 }
 
 static bool
@@ -57,7 +55,7 @@ remember_page(void *arg, const char *key, const struct position *p)
 	long page = record_page(r->h, key);
 
 	for (size_t i = 0; page >= 0 && i < p->n; i++)
-		r->failed |= !copies_remember(r->h, &p->generations[i]);
+		copies_remember(r->h, &p->generations[i]);
 	r->is_complete |=
 	    page > 0 || (page == 0 && p->n < POSITION_GENERATIONS);
 	return (r->failed);

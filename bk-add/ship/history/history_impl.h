@@ -73,8 +73,8 @@ has_time(const struct file_info *info, int64_t time)
 
 /* copies.c */
 
-/* Add a file to h->imported. Return false if out of memory. */
-bool copies_remember(struct history *h, const struct progress *p);
+/* Add a file to h->imported. */
+void copies_remember(struct history *h, const struct progress *p);
 
 /* files.c */
 
@@ -94,8 +94,8 @@ void history_relist(struct history *h);
 
 /* match.c */
 
-/* Add a generation, or update it if `k` has more of it. Return false if out of memory. */
-bool match_add_known(struct history *h, const struct known *k);
+/* Add a generation, or update it if `k` has more of it. */
+void match_add_known(struct history *h, const struct known *k);
 /* Set the offset of each file to the end of its stored part. */
 void match_files(struct history *h);
 /* If the source has taken a compressed copy of `p` for a new file, make it skip the stored
@@ -114,7 +114,8 @@ void match_skip_stored(struct source *s, struct generation *g,
 
 /* omissions.c */
 
-/* Keep the import unfinished because of the file `path`, or of the listing if that is NULL. */
+/* Keep the import unfinished because of the file `path`, or of the listing if that is
+ * NULL. */
 void omissions_note(struct history *h, const char *path, const char *why);
 /* Keep the import unfinished because of the file `c`, and warn once about that file. */
 void omissions_add(struct history *h, const struct content *c, const char *why);
@@ -123,8 +124,8 @@ bool omissions_has_warned(const struct history *h, uint64_t inode,
 
 /* record.c */
 
-/* Record the progress of a file in later ledgers. Return false if out of memory. */
-bool record_progress(struct history *h, const struct progress *p);
+/* Record the progress of a file in later ledgers. */
+void record_progress(struct history *h, const struct progress *p);
 /* Replace all records by those of the newest files. */
 void record_completion(struct history *h);
 /* Return the number of the source's page with this key, or -1. */

@@ -7,9 +7,9 @@
  */
 #include "bk-add/ship/history/history_impl.h"
 
-#include "base/array.h"
 #include "base/backoff.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-add/ship/history/versions.h"
 #include "bk-add/writer/loss/loss.h"
 
@@ -26,10 +26,10 @@ omissions_note(struct history *h, const char *path, const char *why)
 
 	free(o->error);
 	if (path == NULL)
-		o->error = strdup(why);
-	else if (asprintf(&o->error, "could not read the older file %s: %s",
-		     path, why) == -1)
-		o->error = NULL;
+		o->error = xstrdup(why);
+	else
+		xasprintf(&o->error, "could not read the older file %s: %s",
+		    path, why);
 	o->has_any = h->has_gap = h->s->incomplete = true;
 }
 
@@ -50,8 +50,8 @@ omissions_add(struct history *h, const struct content *c, const char *why)
 	omissions_note(h, c->path, why);
 	if (omissions_has_warned(h, c->info.inode, c->info.birth))
 		return;
-	if (BK_ARRAY_GROW(o->warned, o->nwarned) == 0)
-		o->warned[o->nwarned++] = c->info;
+	XARRAY_GROW(o->warned, o->nwarned);
+	o->warned[o->nwarned++] = c->info;
 	loss_warn("%s: this older file is not stored: %s", c->path, why);
 }
 

@@ -3,8 +3,8 @@
 
 #include "bk-add/ship/history/history_impl.h"
 
-#include "base/array.h"
 #include "base/file/path.h"
+#include "base/xalloc.h"
 
 struct version_search {
 	const char *base;
@@ -82,27 +82,25 @@ version_alias(struct source *s, const struct position *p)
 	return (alias);
 }
 
-bool
+void
 version_remember(struct source *s, const struct position *own,
     const struct position *p)
 {
 	struct version_search search;
 
 	if (p->horizon.name == s->horizon.name)
-		return (true);
+		return;
 	search = search_versions(s, p);
 	if (!search.has_name && !search.has_file)
-		return (true);
+		return;
 	for (size_t i = 0; i < p->n; i++) {
 		const struct progress *g = &p->generations[i];
 
 		if (own != NULL && g->mtime < own->horizon.modified)
 			continue;
-		if (BK_ARRAY_GROW(s->versions, s->nversions) == -1)
-			return (false);
+		XARRAY_GROW(s->versions, s->nversions);
 		s->versions[s->nversions++] = *g;
 	}
-	return (true);
 }
 
 /* The content alone is not enough, because `p` may have marked only a header. */

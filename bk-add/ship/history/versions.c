@@ -1,8 +1,8 @@
 /* versions.c - selects the rotated files of a source by their names and times. */
 #include "bk-add/ship/history/versions.h"
 
-#include "base/array.h"
 #include "base/file/path.h"
+#include "base/xalloc.h"
 #include "bk-add/ship/history/history_impl.h"
 
 #include <errno.h>
@@ -143,11 +143,9 @@ add(struct survey *v, const char *path, struct related r)
 	}
 	if (file_info_is(&r.info, v->s->live.inode, v->s->live.birth))
 		return;
-	if (BK_ARRAY_GROW(v->files, v->n) == 0 &&
-	    (r.path = strdup(path)) != NULL)
-		v->files[v->n++] = r;
-	else
-		v->result = LISTING_FAILED;
+	XARRAY_GROW(v->files, v->n);
+	r.path = xstrdup(path);
+	v->files[v->n++] = r;
 }
 
 static void
@@ -167,7 +165,8 @@ add_entry(void *arg, const struct directory *d, const struct directory_entry *e)
 	add(v, path, r);
 }
 
-/* Add a file that --rotated names. With a selection, its name must show whose version it is. */
+/* Add a file that --rotated names. With a selection, its name must show whose version
+ * it is. */
 static void
 add_rotated(void *arg, const char *path, int error)
 {
@@ -236,7 +235,8 @@ is_version_of_neighbour(const struct source *s, const char *name)
 	return (false);
 }
 
-/* Return whether `r` is a version of another file, as app-2-20261225.log is of app-2.log. */
+/* Return whether `r` is a version of another file, as app-2-20261225.log is of
+ * app-2.log. */
 static bool
 has_other_owner(const struct survey *v, const struct related *r)
 {

@@ -250,7 +250,7 @@ enum membership source_membership(const struct source *s, const char *name);
 bool source_names_version(const struct source *s, const char *name);
 /* Return whether rotated files may have been dropped from the position. */
 bool source_may_have_forgotten(const struct source *s);
-/* Insert a generation before the index `at`. Return NULL if out of memory. */
+/* Insert a generation before the index `at`. */
 struct generation *generation_insert(struct source *s, size_t at);
 /* Return whether `c` has the stored content of `p`. */
 bool generation_matches(const struct source *s, const struct progress *p,

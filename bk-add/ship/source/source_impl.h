@@ -112,7 +112,7 @@ struct candidate *scan_find(const struct scan *scan, uint64_t inode,
 /* Close the file of `c`, unless it has another owner or no name. Close a held file only
  * if descriptors are scarce. */
 void candidate_close(const struct candidate *c);
-/* Keep the open file `c` for the next scan. Return false if out of memory. */
+/* Keep the open file `c` for the next scan. */
 bool source_hold(struct source *s, struct content *c);
 /* Add the files whose names have the shape of the rotated files. */
 void scan_add_shaped(struct scan *scan);

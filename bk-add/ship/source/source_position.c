@@ -1,4 +1,5 @@
-/* source_position.c - converts between the generations of a source and its stored position. */
+/* source_position.c - converts between the generations of a source and its stored
+ * position. */
 #include "bk-add/ship/source/source_impl.h"
 
 #include "base/log/log.h"
@@ -117,8 +118,7 @@ load(struct source *s, const struct position *p)
 		s->horizon.name = name;
 	correct_clock(s, p);
 	for (size_t i = 0; i < p->n; i++) {
-		if ((g = generation_insert(s, i)) == NULL)
-			break;
+		g = generation_insert(s, i);
 		g->p = p->generations[i];
 		if (s->single && !g->p.rotated &&
 		    !source_was_truncated(s, &g->p)) {

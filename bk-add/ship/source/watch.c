@@ -2,6 +2,7 @@
 #include "bk-add/ship/source/watch.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-add/ship/source/names.h"
 
 #include <assert.h>
@@ -184,8 +185,7 @@ watch_subscribe(struct watch *w, struct watcher *watcher, const char *prefix,
 		key.directory = watcher->directories[i];
 		if (RB_FIND(subscriptions, &w->subscriptions, &key) != NULL)
 			continue;
-		if ((s = malloc(sizeof(*s))) == NULL)
-			return (-1);
+		s = xmalloc(sizeof(*s));
 		*s = key;
 		s->next = watcher->subscriptions;
 		watcher->subscriptions = s;
@@ -305,20 +305,18 @@ on_events(void *arg, int fd, int what)
 struct watch *
 watch_new(void)
 {
-	struct watch *w = calloc(1, sizeof(*w));
+	struct watch *w = xcalloc(1, sizeof(*w));
 
-	if (w != NULL) {
-		w->fd = fs_notify_open();
-		w->due = BK_FOREVER;
-	}
+	w->fd = fs_notify_open();
+	w->due = BK_FOREVER;
 	return (w);
 }
 
 int
 watch_start(struct watch *w, struct bk_loop *loop)
 {
-	if ((w->timer = bk_timer_new(loop, on_timer, w)) == NULL ||
-	    (w->fd != -1 &&
+	w->timer = xnonnull(bk_timer_new(loop, on_timer, w));
+	if ((w->fd != -1 &&
 		(w->events = bk_fd_new(loop, w->fd, BK_READABLE, on_events,
 		     w)) == NULL))
 		return (-1);
@@ -363,11 +361,8 @@ directory_acquire(struct watch *w, const char *path)
 	struct directory *d = RB_FIND(directory_paths, &w->paths, &key);
 
 	if (d == NULL) {
-		if ((d = calloc(1, sizeof(*d))) == NULL ||
-		    (d->path = strdup(path)) == NULL) {
-			free(d);
-			return (NULL);
-		}
+		d = xcalloc(1, sizeof(*d));
+		d->path = xstrdup(path);
 		d->wd = -1;
 		(void)RB_INSERT(directory_paths, &w->paths, d);
 		(void)RB_INSERT(directory_wds, &w->wds, d);

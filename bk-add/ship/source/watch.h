@@ -35,8 +35,7 @@ struct watcher {
 	struct subscription *subscriptions;
 };
 
-/* Return NULL if out of memory. No watcher is woken before watch_start(), which
- * returns 0, or -1 with errno. */
+/* No watcher is woken before watch_start(), which returns 0, or -1 with errno. */
 struct watch *watch_new(void);
 int watch_start(struct watch *w, struct bk_loop *loop);
 /* Remove all watchers and release all directories first. */
@@ -44,9 +43,9 @@ void watch_free(struct watch *w);
 
 void watch_add(struct watch *w, struct watcher *watcher);
 void watch_remove(struct watch *w, struct watcher *watcher);
-/* Subscribe to the names in the watcher's present directories that consist of
- * `len` bytes of `prefix`, or continue them with a separator. An empty prefix
- * selects all names. Return 0, or -1 if out of memory. */
+/* Subscribe to the names in the watcher's present directories that consist of `len`
+ * bytes of `prefix`, or continue them with a separator. An empty prefix selects all
+ * names. */
 int watch_subscribe(struct watch *w, struct watcher *watcher,
     const char *prefix, size_t len);
 void watch_unsubscribe(struct watch *w, struct watcher *watcher);
@@ -58,7 +57,7 @@ void watch_schedule(struct watch *w, struct watcher *watcher, int64_t due);
  * soon if `often` is true or one of its directories has no notifications. */
 void watch_poll(struct watch *w, struct watcher *watcher, bool often);
 
-/* Get a directory, which need not exist. Return NULL if out of memory. */
+/* Get a directory, which need not exist. */
 struct directory *directory_acquire(struct watch *w, const char *path);
 void directory_release(struct watch *w, struct directory *d);
 /* Watch the directory, and bring its listing up to date. Return 0, or -1 with

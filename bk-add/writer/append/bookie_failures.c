@@ -1,6 +1,7 @@
 /* bookie_failures.c - logs a bookie's first failure and counts the repeats. */
 #include "bk-add/writer/append/bookie_failures.h"
 
+#include "base/xalloc.h"
 #include "env/env.h"
 
 #include <inttypes.h>
@@ -21,9 +22,8 @@ record_failure(struct bookie_failures *l, const char *id)
 			return (true);
 	if (l->nknown == BOOKIE_FAILURES_MAX)
 		return (true);
-	l->known[l->nknown] = strdup(id);
-	if (l->known[l->nknown] != NULL)
-		l->nknown++;
+	l->known[l->nknown] = xstrdup(id);
+	l->nknown++;
 	return (false);
 }
 

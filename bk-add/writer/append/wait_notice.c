@@ -2,6 +2,7 @@
 #include "bk-add/writer/append/wait_notice.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/record/service.h"
 #include "bk-add/writer/rules/line_rules.h"
 #include "client/name/named_log.h"
@@ -21,16 +22,16 @@
  * session expires, which takes 10 s and up to one tick of the server. */
 #define HANDOVER_MAX (12 * BK_SECOND)
 
-static int
+static void
 put(struct bk_buf *out, const char *text)
 {
-	return (bk_buf_put(out, text, strlen(text) + 1));
+	xbuf_put(out, text, strlen(text) + 1);
 }
 
 /* Append this process's command, with the host and the file added to the log
  * name. Append nothing if the name has both already, if systemd would restart the old command,
  * or if the command has rules, which may spell out secrets. */
-static int
+static void
 put_command(struct bk_buf *out, const struct options *o)
 {
 	const char *host = strstr(o->name_format, "%h") == NULL ? ".%h" : "";
@@ -38,24 +39,22 @@ put_command(struct bk_buf *out, const struct options *o)
 	    o->is_source_path && strstr(o->name_format, "%f") == NULL;
 	const char *file = lacks_file ? ".%f" : "";
 	const char end = BK_WAITER_WORD_END;
-	int failed;
 
 	if ((*host == '\0' && *file == '\0') || service_is_self() ||
 	    rules_have_any())
-		return (0);
+		return;
 	for (char **word = o->argv + 1; *word != NULL; word++)
 		if (strchr(*word, end) != NULL)
-			return (0);
-	failed = bk_buf_printf(out, "%s%c", bk_log_program(), end);
+			return;
+	xbuf_printf(out, "%s%c", bk_log_program(), end);
 	for (char **word = o->argv + 1; *word != NULL; word++) {
 		/* The name is a whole word, or the end of "--log=NAME". */
 		bool is_name =
 		    strchr(*word, '\0') == strchr(o->name_format, '\0');
 
-		failed |= bk_buf_printf(out, "%s%s%s%c", *word,
-		    is_name ? host : "", is_name ? file : "", end);
+		xbuf_printf(out, "%s%s%s%c", *word, is_name ? host : "",
+		    is_name ? file : "", end);
 	}
-	return (failed);
 }
 
 static void
@@ -106,13 +105,16 @@ wait_notice_update(struct wait_notice *n, struct bk_runtime *s,
 	bk_lock_owner_self(0, self);
 	if (getcwd(directory, sizeof(directory)) == NULL)
 		(void)strlcpy(directory, "/", sizeof(directory));
-	if (put(&record, o->target) == 0 && put(&record, self) == 0 &&
-	    put(&record, n->owner) == 0 &&
-	    (!o->follow ||
-		(put(&record, "") == 0 && put(&record, directory) == 0 &&
-		    put_command(&record, o) == 0)))
-		bk_meta_create(s->meta, path, bk_buf_content(&record),
-		    BK_NODE_EPHEMERAL, bk_meta_ignore, NULL);
+	put(&record, o->target);
+	put(&record, self);
+	put(&record, n->owner);
+	if (o->follow) {
+		put(&record, "");
+		put(&record, directory);
+		put_command(&record, o);
+	}
+	bk_meta_create(s->meta, path, bk_buf_content(&record),
+	    BK_NODE_EPHEMERAL, bk_meta_ignore, NULL);
 	bk_buf_fini(&record);
 }
 

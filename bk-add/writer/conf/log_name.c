@@ -1,6 +1,7 @@
 /* log_name.c - expands %h and %f in the name of a log. */
 #include "bk-add/writer/conf/log_name.h"
 
+#include "base/xalloc.h"
 #include "bk-add/writer/conf/host.h"
 
 #include "crypto/hashed_name.h"
@@ -84,9 +85,9 @@ log_name_glob(const char *format, const char *pattern)
 	static const char marker[] = "F1LE";
 	char name[BK_NAME_MAX + 1], *glob, *to;
 
-	if (!log_name_expand(format, marker, name) ||
-	    (to = glob = calloc(strlen(name) + 1, strlen(pattern) + 1)) == NULL)
+	if (!log_name_expand(format, marker, name))
 		return (NULL);
+	to = glob = xcalloc(strlen(name) + 1, strlen(pattern) + 1);
 	for (const char *at = name; *at != '\0';) {
 		if (strncmp(at, marker, strlen(marker)) != 0) {
 			*to++ = *at++;

@@ -2,6 +2,7 @@
 #include "bk-add/writer/monitor/presence.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/conf/host.h"
 #include "bk-add/writer/conf/log_name.h"
 #include "bk-add/writer/record/record_text.h"
@@ -63,10 +64,9 @@ put_name(struct presence *p)
 
 	while (strncmp(source, "./", 2) == 0)
 		source += 1 + strspn(source + 1, "/");
-	if (asprintf(&text, "%s@%s:%s%s%s", p->logs, host_name(),
-		is_relative && cwd[1] != '\0' ? cwd : "",
-		is_relative ? "/" : "", source) == -1)
-		return (-1);
+	xasprintf(&text, "%s@%s:%s%s%s", p->logs, host_name(),
+	    is_relative && cwd[1] != '\0' ? cwd : "", is_relative ? "/" : "",
+	    source);
 	failed = record_text_put(&p->name, text);
 	free(text);
 	return (failed);
@@ -81,7 +81,7 @@ identify(struct presence *p)
 	const struct options *o = p->o;
 
 	p->logs = o->has_many_logs ? log_name_glob(o->name_format, "") :
-				     strdup(o->target);
+				     xstrdup(o->target);
 	if (p->logs == NULL || put_name(p) != 0)
 		return (false);
 	bk_lock_owner_self(0, p->process);
@@ -289,8 +289,9 @@ presence_new(struct bk_runtime *s, const struct options *o,
 {
 	struct presence *p;
 
-	if (o->dry_run || o->source == NULL || (p = malloc(sizeof(*p))) == NULL)
+	if (o->dry_run || o->source == NULL)
 		return (NULL);
+	p = xmalloc(sizeof(*p));
 	*p = (struct presence){.s = s,
 	    .o = o,
 	    .feed = feed,

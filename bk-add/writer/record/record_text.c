@@ -2,6 +2,7 @@
 #include "bk-add/writer/record/record_text.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 
 int
@@ -12,9 +13,11 @@ record_text_put(struct bk_buf *out, const char *text)
 
 	for (const char *p = text; *p != '\0'; p++)
 		is_utf8 &= bk_control_length(bk_text_bytes(p)) < 2;
-	for (const uint8_t *p = (const uint8_t *)text; *p != '\0'; p++)
-		failed |= *p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8) ?
-		    bk_buf_printf(out, "\\x%02x", *p) :
-		    bk_buf_put(out, p, 1);
+	for (const uint8_t *p = (const uint8_t *)text; *p != '\0'; p++) {
+		if (*p < ' ' || *p == 0x7f || (*p > 0x7f && !is_utf8))
+			xbuf_printf(out, "\\x%02x", *p);
+		else
+			xbuf_put(out, p, 1);
+	}
 	return (failed | bk_buf_put(out, "", 1));
 }

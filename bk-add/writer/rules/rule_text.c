@@ -2,6 +2,7 @@
 #include "bk-add/writer/rules/rule_text.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/rules/line_rules.h"
 #include "format/format.h"
 #include "format/json_scan.h"
@@ -29,7 +30,7 @@ rule_text_add(struct rule_text *t, struct bk_bytes encoded,
 	if (t->n == t->capacity) {
 		t->capacity = 2 * t->capacity + 1;
 		t->pieces = rules_require(
-		    reallocarray(t->pieces, t->capacity, sizeof(*t->pieces)));
+		    xreallocarray(t->pieces, t->capacity, sizeof(*t->pieces)));
 	}
 	t->pieces[t->n++] = (struct text_piece){encoded, spelling};
 }
@@ -67,7 +68,7 @@ rule_text_decode(struct rule_text *t)
 		bk_buf_commit(&t->decoded,
 		    decode_piece(p,
 			rules_require(
-			    bk_buf_reserve(&t->decoded, p->encoded.len + 1))));
+			    xbuf_reserve(&t->decoded, p->encoded.len + 1))));
 	return (bk_buf_content(&t->decoded));
 }
 

@@ -74,8 +74,7 @@ logs_announce(struct fileset *set)
 {
 	for (struct ledger *l = logs.ledgers; l < logs.ledgers + logs.nledgers;
 	     l++) {
-		if (fileset_note_log(set, l->log) == -1)
-			abort();
+		fileset_note_log(set, l->log);
 		fileset_note_run(set, l->created);
 	}
 }

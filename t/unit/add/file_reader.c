@@ -85,8 +85,7 @@ test_forgetting(void)
 
 	tap_case("a position forgets only old generations that are stored");
 	for (int i = 0; i < OLD_GENERATIONS; i++) {
-		if ((g = generation_insert(s, 0)) == NULL)
-			err(1, "generation");
+		g = generation_insert(s, 0);
 		g->started = g->p.rotated = true;
 	}
 	g->p.seen.end = 1;
@@ -137,8 +136,7 @@ main(void)
 {
 	test_dir_make(directory, sizeof(directory));
 	(void)snprintf(path, sizeof(path), "%s/app.log", directory);
-	if ((watcher = watch_new()) == NULL)
-		err(1, "watch");
+	watcher = watch_new();
 	test_reading();
 	test_forgetting();
 	test_changed_directory();

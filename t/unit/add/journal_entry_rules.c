@@ -16,7 +16,8 @@
 				     "\",\"MESSAGE\":\"" message "\"" more "}"
 #define CUT ",\"_LINE_BREAK\":\"line-max\""
 
-/* The journal up to the position, newest entry first. Only the stream "a" is inside a line. */
+/* The journal up to the position, newest entry first. Only the stream "a" is inside a
+ * line. */
 static const char *const past[] = {ENTRY(4, "c", "whole", ""),
     ENTRY(3, "b", "end", ""), ENTRY(2, "b", "start", CUT),
     ENTRY(1, "a", "start", CUT)};
@@ -76,8 +77,8 @@ is_stored_with(const char *text, const char *wanted)
 	if (bk_buf_printf(&source.output, "%s\n", text) == -1)
 		err(1, "buffer");
 	source.complete = bk_buf_len(&source.output);
-	is_found = entry_rules_mask(&subject, &entry, &source) &&
-	    journalctl_peek(&source, &line) == BK_INPUT_ITEM &&
+	entry_rules_mask(&subject, &entry, &source);
+	is_found = journalctl_peek(&source, &line) == BK_INPUT_ITEM &&
 	    bk_contains(line, wanted);
 	journalctl_stop(&source);
 	return (is_found);

@@ -118,8 +118,7 @@ set_up(void)
 	test_dir_make(directory, sizeof(directory));
 	write_file("app.log.1");
 	write_file("app.log");
-	if ((watcher = watch_new()) == NULL)
-		err(1, "watch");
+	watcher = watch_new();
 }
 
 /* The searches. Each returns BK_OK if it has come to a conclusion. */
