@@ -126,22 +126,18 @@ restore_order(struct paths *p, bool shares_journal)
 }
 
 /* If only --journal or only --data is given, use its directories for both. */
-static int
+static void
 copy_dirs(struct paths *p, const struct options *o)
 {
 	const struct bk_opt_list *journal = &o->journal, *data = &o->data;
-	int status;
 
 	if (journal->n == 0)
 		journal = data;
 	if (data->n == 0)
 		data = journal;
-	status = copy(journal, &p->journal, &p->journal_current, &p->njournal);
-	if (status == 0)
-		status = copy(data, &p->data, &p->data_current, &p->ndata);
-	if (status == 0)
-		restore_order(p, journal == data);
-	return (status);
+	copy(journal, &p->journal, &p->journal_current, &p->njournal);
+	copy(data, &p->data, &p->data_current, &p->ndata);
+	restore_order(p, journal == data);
 }
 
 /* Use `dir` as the only directory, and free it. */
@@ -150,14 +146,13 @@ use_dir(struct paths *p, const struct options *o, char *dir)
 {
 	struct options own = *o;
 	const char *value = dir;
-	int status;
 
 	if (dir == NULL)
 		return (out_of_memory());
 	own.data = (struct bk_opt_list){&value, 1};
-	status = copy_dirs(p, &own);
+	copy_dirs(p, &own);
 	free(dir);
-	return (status);
+	return (0);
 }
 
 /* If no directory is configured, use the subdirectory of `state` that is named
@@ -182,9 +177,10 @@ resolve_default(struct paths *p, const struct options *o)
 	p->cluster = join3(LOCAL_PREFIX, state, "/store");
 	if (p->cluster == NULL)
 		status = out_of_memory();
-	else if (o->data.n > 0 || o->journal.n > 0)
-		status = copy_dirs(p, o);
-	else
+	else if (o->data.n > 0 || o->journal.n > 0) {
+		copy_dirs(p, o);
+		status = 0;
+	} else
 		status = default_dirs(p, o, state);
 	free(state);
 	return (status);
@@ -198,8 +194,10 @@ resolve_configured(struct paths *p, const struct options *o)
 	if (!has_dirs && bk_common.instance == NULL)
 		bk_usage("--cluster requires --data");
 	p->cluster = xstrdup(bk_common.cluster);
-	if (has_dirs)
-		return (copy_dirs(p, o));
+	if (has_dirs) {
+		copy_dirs(p, o);
+		return (0);
+	}
 	return (use_dir(p, o, join3(INSTANCE_DIR, bk_common.instance, "")));
 }
 

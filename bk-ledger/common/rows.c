@@ -43,13 +43,6 @@ struct rows {
 	struct bk_buf buf;
 };
 
-static void
-no_memory(void)
-{
-	bk_log(BK_LOG_ERROR, "out of memory");
-	exit(EX_OSERR);
-}
-
 static struct bk_format *
 parse_format(const struct rows_column *columns, size_t n, const char *text)
 {
@@ -184,8 +177,7 @@ put_json(struct rows *o)
 			bk_json_int_or_null(&j, o->columns[i].name,
 			    c->kind == INTEGER, c->number);
 	}
-	if (bk_json_end(&j) == -1)
-		no_memory();
+	xcheck(bk_json_end(&j));
 }
 
 static void

@@ -122,7 +122,7 @@ add_members(void *arg, struct bk_bytes object, struct bk_bytes prefix)
 		if (!is_complete && (scan.flaw == nullptr || m.value.len == 0))
 			return;
 		if (m.key_has_escapes)
-			m.key = unescape(l->scanner, m.key, &l->member_name);
+			m.key = unescape(m.key, &l->member_name);
 		if (at + m.key.len > sizeof(path)) {
 			l->has_omitted = true;
 			continue;

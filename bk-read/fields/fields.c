@@ -101,32 +101,34 @@ fields_expect_same_entry(struct fields *f)
 
 /* With `is_journal`, an array stands for bytes or for a repeated field. */
 static struct bk_bytes
-decode_json(struct fields *f, struct bk_bytes json, struct bk_buf *space,
-    bool is_journal)
+decode_json(struct bk_bytes json, struct bk_buf *space, bool is_journal)
 {
 	struct bk_bytes value;
 	uint8_t *out;
 
 	if (*json.data == '"')
-		return (unescape(f, bk_json_unquote(json), space));
-	if (is_journal && *json.data == '[' &&
-	    (out = reserve(f, space, json.len)) != NULL &&
-	    bk_journal_last_value(json, out, &value))
-		return (value.data != NULL ? value : bk_text_bytes("null"));
+		return (unescape(bk_json_unquote(json), space));
+	if (is_journal && *json.data == '[') {
+		out = xbuf_reserve(space, json.len + 1);
+		if (bk_journal_last_value(json, out, &value))
+			return (
+			    value.data != NULL ? value : bk_text_bytes("null"));
+	}
 	return (json);
 }
 
 static struct bk_bytes
 decode_array(struct fields *f, struct key *k, bool is_journal)
 {
-	struct bk_bytes value = decode_json(f, k->raw, &k->decoded, is_journal);
+	struct bk_bytes value = decode_json(k->raw, &k->decoded, is_journal);
 	bool is_decoded = value.data != k->raw.data;
 
 	k->is_journal_list = is_decoded && bk_journal_is_list(k->raw);
 	/* With this space, fields_next_member() cannot fail. */
-	if ((!is_decoded || k->is_journal_list) &&
-	    reserve(f, &f->member, k->raw.len) != NULL)
+	if ((!is_decoded || k->is_journal_list)) {
+		(void)xbuf_reserve(&f->member, k->raw.len + 1);
 		k->array = bk_json_scan(k->raw);
+	}
 	if (!is_decoded)
 		return (value);
 	/* The journal stores a text with raw colour codes as an array of bytes. */
@@ -142,14 +144,15 @@ decode(struct fields *f, struct key *k, bool is_journal)
 	case SPELLING_JSON:
 		return (*k->raw.data == '[' ?
 			decode_array(f, k, is_journal) :
-			decode_json(f, k->raw, &k->decoded, false));
+			decode_json(k->raw, &k->decoded, false));
 	case SPELLING_ACCESS:
-		return (unescape(f, k->raw, &k->decoded));
+		return (unescape(k->raw, &k->decoded));
 	case SPELLING_LOGFMT:
-		if (memchr(k->raw.data, '\\', k->raw.len) != NULL &&
-		    (out = reserve(f, &k->decoded, k->raw.len)) != NULL)
+		if (memchr(k->raw.data, '\\', k->raw.len) != NULL) {
+			out = xbuf_reserve(&k->decoded, k->raw.len + 1);
 			return ((struct bk_bytes){out,
 			    bk_logfmt_unescape(k->raw, out)});
+		}
 		break;
 	case SPELLING_PLAIN:
 		break;
@@ -264,7 +267,7 @@ message_line(struct fields *f, struct bk_bytes entry)
 
 	if (message.data == NULL)
 		return (message);
-	message = decode_json(f, message, &f->message, true);
+	message = decode_json(message, &f->message, true);
 	return (
 	    first_line(envelope_remove_colours(message, &f->plain_message)));
 }
@@ -331,7 +334,7 @@ fields_next_member(struct fields *f, size_t key)
 
 	if (k->array.at == NULL || !bk_json_next_lenient(&k->array, &m))
 		return ((struct bk_bytes){0});
-	return (decode_json(f, m.value, &f->member, k->is_journal_list));
+	return (decode_json(m.value, &f->member, k->is_journal_list));
 }
 
 struct bk_bytes

@@ -11,7 +11,8 @@
 #include "bk-read/match/expression.h"
 #include "format/json_scan.h"
 
-/* Where in a line a value was found. The highest rank wins, and within it the last value. */
+/* Where in a line a value was found. The highest rank wins, and within it the last
+ * value. */
 enum rank {
 	RANK_NONE,
 	RANK_OBJECT, /* A JSON object that follows "=" or does not end the line. */
@@ -126,21 +127,15 @@ struct bk_bytes json_member(struct fields *f, struct bk_bytes object,
 /* Offers the pairs and objects of f->line that begin before `limit`. */
 void pairs_read(struct fields *f, const uint8_t *limit);
 
-static inline uint8_t *
-reserve(struct fields *, struct bk_buf *b, size_t len)
-{
-	return (xbuf_reserve(b, len + 1));
-}
-
 /* Returns the text without escapes. It is in `space` if it had any. */
 static inline struct bk_bytes
-unescape(struct fields *f, struct bk_bytes text, struct bk_buf *space)
+unescape(struct bk_bytes text, struct bk_buf *space)
 {
 	uint8_t *out;
 
-	if (memchr(text.data, '\\', text.len) == NULL ||
-	    (out = reserve(f, space, text.len)) == NULL)
+	if (memchr(text.data, '\\', text.len) == NULL)
 		return (text);
+	out = xbuf_reserve(space, text.len + 1);
 	return ((struct bk_bytes){out, bk_json_unescape(text, out)});
 }
 

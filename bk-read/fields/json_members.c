@@ -18,7 +18,7 @@ next_member(struct fields *f, struct bk_json_scan *s, struct bk_json_member *m)
 	bool is_complete = bk_json_next_lenient(s, m);
 
 	if ((is_complete || m->value.data != NULL) && m->key_has_escapes)
-		m->key = unescape(f, m->key, &f->member_name);
+		m->key = unescape(m->key, &f->member_name);
 	return (is_complete);
 }
 
@@ -103,7 +103,7 @@ note_members(struct fields *f, const struct scanned *s)
 	for (const struct bk_json_member *m = s->members; m < s->members + s->n;
 	     m++) {
 		struct bk_bytes name = m->key_has_escapes ?
-		    unescape(f, m->key, &f->member_name) :
+		    unescape(m->key, &f->member_name) :
 		    m->key;
 
 		if (may_be_wanted(f, name))

@@ -333,7 +333,7 @@ unquote_key(struct fields *f, struct bk_bytes key)
 {
 	if (key.len < 2 || key.data[key.len - 1] != *key.data)
 		return (key);
-	return (unescape(f, bk_json_unquote(key), &f->pair_name));
+	return (unescape(bk_json_unquote(key), &f->pair_name));
 }
 
 /* Reads the pair whose key precedes "=". */
@@ -347,7 +347,8 @@ take_pair(struct scan *s, struct bk_bytes key)
 	    *p == '"' || *p == '\'' ? unquote_key(s->f, key) : key));
 }
 
-/* Returns whether a string looks like the name of a member whose object was not recognized. */
+/* Returns whether a string looks like the name of a member whose object was not
+ * recognized. */
 static bool
 is_stray_member(const struct scan *s, struct bk_bytes string)
 {

@@ -17,7 +17,6 @@ enum short_result {
 	SHORT_CONVERTED,
 	SHORT_FOREIGN, /* The payload is not a journal entry. */
 	SHORT_HIDDEN,  /* It has no message, so journalctl prints nothing. */
-	SHORT_NO_MEMORY
 };
 
 /* After SHORT_CONVERTED, *text has the lines without the last newline, and is valid

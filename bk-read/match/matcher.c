@@ -406,10 +406,6 @@ test_texts(struct matcher *m, struct bk_bytes payload)
 
 	if (form == SHORT_HIDDEN)
 		return (BK_NO_MATCH);
-	if (form == SHORT_NO_MEMORY) {
-		m->failure = NO_MEMORY;
-		return (BK_MATCH_FAILED);
-	}
 	if (m->needs_alternative &&
 	    (result = test_alternatives(m, payload, printed)) == BK_NO_MATCH)
 		return (BK_NO_MATCH);

@@ -246,9 +246,8 @@ begin_entry(struct output *out, const struct bk_read_entry *e,
 	out->name = name;
 	out->lac = lac;
 	out->text = e->payload;
-	if (out->fields != NULL &&
-	    (out->values = fields_read(out->fields, e->payload, NULL)) == NULL)
-		return (SHORT_NO_MEMORY);
+	if (out->fields != NULL)
+		out->values = fields_read(out->fields, e->payload, NULL);
 	return (out->journal ?
 		short_convert(&out->short_format, e->payload, &out->text) :
 		SHORT_FOREIGN);
@@ -312,8 +311,7 @@ output_render(struct output *out, const struct bk_read_entry *e,
 
 	if (form == SHORT_HIDDEN)
 		return (0);
-	if (form == SHORT_NO_MEMORY)
-		return (-1);
+
 	if (out->printer.format != NULL)
 		put_entry(out, b);
 	escaper_end_row(&out->escaper, b);
@@ -379,12 +377,6 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	if (out->colours != NULL && len > 0 &&
 	    highlight(out->colours, out->text, &out->coloured))
 		out->text = bk_buf_content(&out->coloured);
-	if (form == SHORT_NO_MEMORY) {
-		b->end = b->start + before;
-		out->error = ENOMEM;
-		out->failed(out->arg);
-		return (false);
-	}
 	if (separates && !out->in_line)
 		xbuf_printf(b, "--\n");
 	put_entry(out, b);

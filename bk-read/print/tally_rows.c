@@ -51,7 +51,6 @@ static bool
 format_json(struct rows *r, const struct tally_row *row)
 {
 	struct bk_json j = bk_json_begin(&r->value);
-	bool ok;
 
 	if (r->has_times) {
 		bk_json_int(&j, "ts", row->start);
@@ -62,9 +61,9 @@ format_json(struct rows *r, const struct tally_row *row)
 		figures_put_json(&j, row->summary);
 	if (r->has_values && row->count > 0)
 		bk_json_exact(&j, "value", row->value);
-	ok = bk_json_end(&j) == 0;
+	xcheck(bk_json_end(&j));
 	/* JSON allows DEL and U+0080 to U+009F in a string, but a terminal may obey them. */
-	for (size_t i = 0; ok && i < r->value.end; i++) {
+	for (size_t i = 0; i < r->value.end; i++) {
 		const uint8_t *p = r->value.data + i;
 		size_t n = *p < 0x7f ?
 		    0 :
@@ -78,7 +77,7 @@ format_json(struct rows *r, const struct tally_row *row)
 		i += n == 2;
 	}
 	r->value.end = 0;
-	return (ok);
+	return (true);
 }
 
 static bool

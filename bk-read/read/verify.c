@@ -241,9 +241,8 @@ scan_ready(void *arg)
 	reading_done(m->v->r, BK_OK);
 }
 
-/* Verifies the entries from `first` to v->last, which are in this fragment.
- * Returns BK_OK or BK_ENOMEM. */
-static enum bk_status
+/* Verifies the entries from `first` to v->last, which are in this fragment. */
+static void
 verify_fragment(struct verify *v, const struct bk_fragment *f, int64_t first)
 {
 	struct bk_scan_config config = {
@@ -258,7 +257,6 @@ verify_fragment(struct verify *v, const struct bk_fragment *f, int64_t first)
 	    .ready = scan_ready,
 	};
 	int size = v->keys.quorum.ensemble_size;
-	enum bk_status status = BK_OK;
 
 	for (int i = 0; i < size; i++) {
 		config.bookie = f->bookies[i];
@@ -268,13 +266,11 @@ verify_fragment(struct verify *v, const struct bk_fragment *f, int64_t first)
 		    .position = i,
 		    .scan = xnonnull(bk_scan_new(&config))};
 	}
-	for (int64_t entry = first; status == BK_OK && entry <= v->last;
-	     entry++)
+	for (int64_t entry = first; entry <= v->last; entry++)
 		while (!compare_replicas(v, entry))
 			(void)reading_wait(v->r);
 	for (int i = 0; i < size; i++)
 		bk_scan_free(v->members[i].scan);
-	return (status);
 }
 
 static enum bk_status
@@ -286,21 +282,19 @@ derive_keys(struct verify *v, const struct bk_ledger_meta *m)
 	    &v->keys));
 }
 
-static enum bk_status
+static void
 verify_range(struct verify *v, int64_t first, int64_t last)
 {
 	const struct bk_ledger_meta *m = bk_reader_meta(v->r->walk.reader);
-	enum bk_status status = BK_OK;
 
-	for (; status == BK_OK && first <= last; first = v->last + 1) {
+	for (; first <= last; first = v->last + 1) {
 		size_t i = bk_ledger_meta_find_fragment(m, first);
 
 		v->last = i + 1 < m->nfragments ?
 		    MIN(last, m->fragments[i + 1].first_entry - 1) :
 		    last;
-		status = verify_fragment(v, &m->fragments[i], first);
+		verify_fragment(v, &m->fragments[i], first);
 	}
-	return (status);
 }
 
 static bool
@@ -326,9 +320,9 @@ verify_entries(struct reading *r, int64_t first, int64_t last)
 		(void)bk_reader_scan(r->walk.reader, first, first, &as_stored,
 		    find_carrier, &carrier);
 	if (status == BK_OK && carrier < first)
-		status = verify_range(&v, carrier, carrier);
+		verify_range(&v, carrier, carrier);
 	if (status == BK_OK)
-		status = verify_range(&v, first, last);
+		verify_range(&v, first, last);
 	bk_decryptor_fini(&v.decryptor);
 	bk_zstd_fini(&v.zstd);
 	while (v.nfaults > 0)

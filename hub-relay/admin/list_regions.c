@@ -223,7 +223,7 @@ put(const struct options *o, const struct region_total *s, uint32_t nshards,
 	bk_json_uint(&j, "backlog", a->backlog);
 	if (a->shards < nshards)
 		bk_json_bool(&j, "incomplete", true);
-	(void)bk_json_end(&j);
+	xcheck(bk_json_end(&j));
 }
 
 int

@@ -35,7 +35,7 @@ list_retention(const struct options *o, struct query *a)
 
 		bk_json_exact(&j, "topic", bk_text_bytes(o->topic));
 		list_put_retention(&j, &t.keep);
-		(void)bk_json_end(&j);
+		xcheck(bk_json_end(&j));
 	} else {
 		bk_put_retention_rule(&out, &t.keep);
 		xbuf_put(&out, "\n", 1);

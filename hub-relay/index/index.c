@@ -351,13 +351,12 @@ save_item(const struct item *item, struct bk_buf *out)
  * removed topics. An element is kept if it can be reached from an existing
  * topic's `recent` field through the `before` links. Those links point
  * backwards, so one backward pass finds all such elements. */
-static int
+static void
 save_items(const struct index *ix, struct bk_buf *out)
 {
 	bool *live = xcalloc(ix->n + 1, sizeof(*live));
-	int rc = 0;
 
-	for (size_t i = ix->n; i-- > 0 && rc == 0;) {
+	for (size_t i = ix->n; i-- > 0;) {
 		const struct item *item = &ix->items[i];
 
 		live[i] = live[i] ||
@@ -366,14 +365,13 @@ save_items(const struct index *ix, struct bk_buf *out)
 		if (live[i] && item->before != 0)
 			live[item->before - 1] = true;
 	}
-	for (size_t i = 0; i < ix->n && rc == 0; i++)
+	for (size_t i = 0; i < ix->n; i++)
 		if (live[i])
 			save_item(&ix->items[i], out);
 	free(live);
-	return (rc);
 }
 
-int
+void
 index_save(const struct index *ix, struct bk_buf *out)
 {
 	const struct index_segment *s;
@@ -386,7 +384,7 @@ index_save(const struct index *ix, struct bk_buf *out)
 		xbuf_put_u32(out, s->pos.entry);
 		xbuf_put_u32(out, s->low);
 	}
-	return (save_items(ix, out));
+	save_items(ix, out);
 }
 
 static enum bk_status

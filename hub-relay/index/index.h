@@ -49,11 +49,10 @@ enum bk_status index_apply(struct index *ix, const struct record *r,
  * stay consecutive. `lost` is the position of the last lost entry. */
 void index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost);
-/* Save or load the index as part of a snapshot: the list of finished segments,
- * and the open segment. index_save() returns 0, or -1 when out of memory.
- * index_load() requires that the topics are loaded, and returns BK_OK,
- * BK_EBADMETA, BK_ENEWER or BK_ENOMEM. */
-int index_save(const struct index *ix, struct bk_buf *out);
+/* Save or load the index as part of a snapshot: the list of finished segments, and the
+ * open segment. index_save() returns 0. index_load() requires that the topics are
+ * loaded, and returns BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. */
+void index_save(const struct index *ix, struct bk_buf *out);
 enum bk_status index_load(struct index *ix, struct bk_bytes saved);
 
 /* A range of the log whose index has been written as a REC_INDEX record. These

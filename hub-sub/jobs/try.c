@@ -29,13 +29,11 @@ try_start(struct job *j)
 		(void)j->all->reader->ops->take(j->all->reader, j->topic, &d);
 		return (0);
 	}
-	if (print_message(j->all->o, j->topic, &d, &text) == 0) {
-		input.text = bk_buf_content(&text);
-		error =
-		    command_start(j->all->commands, &j->command, &input) == 0 ?
-		    0 :
-		    errno;
-	}
+	print_message(j->all->o, j->topic, &d, &text);
+	input.text = bk_buf_content(&text);
+	error = command_start(j->all->commands, &j->command, &input) == 0 ?
+	    0 :
+	    errno;
 	bk_buf_fini(&text);
 	return (error);
 }

@@ -122,7 +122,7 @@ put_members(void *arg, struct bk_buf *out)
 }
 
 /* Print a message by a format string or as JSON. */
-static int
+static void
 print_fields(const struct options *o, const struct topic *t,
     const struct bk_hub_response *delivery, struct bk_buf *out)
 {
@@ -134,7 +134,6 @@ print_fields(const struct options *o, const struct topic *t,
 	xcheck(bk_printer_put(&printer, &p, delivery->message.body, out));
 	bk_buf_fini(&p.headers);
 	bk_buf_fini(&p.key);
-	return (0);
 }
 
 /* Return true if a valid UTF-8 character is DEL, or a C0 or C1 control character. */
@@ -160,18 +159,19 @@ is_line(struct bk_bytes text)
 	return (true);
 }
 
-int
+void
 print_message(const struct options *o, const struct topic *t,
     const struct bk_hub_response *delivery, struct bk_buf *out)
 {
 	const struct bk_bytes body = delivery->message.body;
 
-	if (o->printer.json || o->printer.format != NULL)
-		return (print_fields(o, t, delivery, out));
+	if (o->printer.json || o->printer.format != NULL) {
+		print_fields(o, t, delivery, out);
+		return;
+	}
 	xcheck(bk_frame_put(&o->printer.framing, body, true, out));
 	if (o->ends_lines && is_line(body))
 		xbuf_put(out, "\n", 1);
-	return (0);
 }
 
 /* The lines of --lag for a terminal, which are aligned once all are known. */
@@ -188,7 +188,7 @@ print_lag(const struct options *o, const struct topic *t, uint64_t lag)
 		bk_json_exact(&j, "topic", topic_name(t));
 		bk_json_exact(&j, "subscriber", bk_text_bytes(o->subscriber));
 		bk_json_uint(&j, "lag", lag);
-		(void)bk_json_end(&j);
+		xcheck(bk_json_end(&j));
 	} else {
 		if (!options_name_one_topic(o)) {
 			/* Escape the topic name on a terminal or with --match.

@@ -7,8 +7,8 @@
 #include "hub-sub/conf/options.h"
 #include "hub-sub/subscribe/topic.h"
 
-/* Append a formatted message to out. Return 0, or -1 if out of memory. */
-int print_message(const struct options *o, const struct topic *t,
+/* Append a formatted message to out. */
+void print_message(const struct options *o, const struct topic *t,
     const struct bk_hub_response *delivery, struct bk_buf *out);
 /* Print a topic's number of unacknowledged messages on standard output. */
 void print_lag(const struct options *o, const struct topic *t, uint64_t lag);

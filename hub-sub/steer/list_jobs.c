@@ -143,7 +143,7 @@ put_name_or_null(struct bk_json *j, const char *key, struct bk_bytes name)
 		bk_json_null(j, key);
 }
 
-static int
+static void
 put_object(const struct listing *l, struct bk_buf *out)
 {
 	const struct bk_hub_job *job = &l->job;
@@ -179,7 +179,7 @@ put_object(const struct listing *l, struct bk_buf *out)
 		put_name_or_null(&j, "dead_subscriber", l->origin.subscriber);
 		put_name_or_null(&j, "dead_reason", l->origin.reason);
 	}
-	return (bk_json_end(&j));
+	xcheck(bk_json_end(&j));
 }
 
 static void
@@ -246,7 +246,7 @@ put_formatted(struct listing *l, struct bk_buf *out)
 	xcheck(bk_format_put(o->printer.format, value_of, l, out));
 }
 
-static int
+static void
 put_job(struct listing *l)
 {
 	const struct options *o = l->s->o;
@@ -256,7 +256,7 @@ put_job(struct listing *l)
 	if (bk_hub_message_decode(j->message, &l->message) != BK_OK)
 		l->message = (struct bk_hub_message){0};
 	if (!bk_hub_filter_passes(bk_buf_content(&o->where), l->message.header))
-		return (0);
+		return;
 	l->left--;
 	l->first_id = bk_hub_header_first_id(l->message.header, j->id);
 	l->origin = bk_dead_letter_origin(&l->message);
@@ -269,12 +269,13 @@ put_job(struct listing *l)
 	l->wait_ms = j->due_ms != 0 ? MAX(j->due_ms - now_ms, 0) : -1;
 	if (o->printer.format != NULL) {
 		put_formatted(l, &l->out);
-		return (0);
+		return;
 	}
-	if (o->printer.json)
-		return (put_object(l, &l->out));
+	if (o->printer.json) {
+		put_object(l, &l->out);
+		return;
+	}
 	put_row(l, &l->out);
-	return (0);
 }
 
 static enum bk_status
@@ -286,8 +287,7 @@ put_page(void *arg)
 	bk_cursor_init(&items, l->call.result.items.data,
 	    l->call.result.items.len);
 	while (l->left != 0 && bk_hub_job_next(&items, &l->job))
-		if (put_job(l) == -1)
-			return (BK_ENOMEM);
+		put_job(l);
 	if (!l->aligns && bk_buf_len(&l->out) > 0) {
 		(void)fwrite(bk_buf_head(&l->out), 1, bk_buf_len(&l->out),
 		    stdout);

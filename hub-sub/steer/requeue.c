@@ -173,7 +173,7 @@ finish_letters(const struct requeuing *r)
 	}
 	c.query.action = BK_STEER_SKIP;
 	c.query.ids = bk_buf_content(&ids);
-	if (status == BK_OK && c.query.ids.len > 0)
+	if (c.query.ids.len > 0)
 		status = bk_hub_jobs_send(&c, BK_HUB_REQ_STEER);
 	bk_buf_fini(&c.storage);
 	bk_buf_fini(&ids);

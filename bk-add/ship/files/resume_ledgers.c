@@ -4,7 +4,7 @@
  */
 #include "bk-add/ship/files/resume_impl.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "bk-add/ship/history/version_alias.h"
 #include "client/ledger/recovery/recover.h"
 #include "client/name/lock/lock_probe.h"
@@ -13,7 +13,8 @@
 #include <bsd/string.h>
 #include <stdlib.h>
 
-/* Return whether a newer position may have superseded those that older ledgers have under `key`. */
+/* Return whether a newer position may have superseded those that older ledgers have
+ * under `key`. */
 static bool
 is_rejected(const struct search *search, const char *key)
 {
@@ -46,10 +47,11 @@ try_alias(void *arg, const char *key, const struct position *p)
 	    may_be_copy && source_repeats(follow_source(r->follow), p);
 	search->has_namesake |=
 	    !search->aliases_checked && follow_may_continue(r->follow, p);
-	if (alias == ALIAS_NONE && !search->aliases_checked &&
-	    BK_ARRAY_GROW(search->rejected, search->nrejected) == 0)
+	if (alias == ALIAS_NONE && !search->aliases_checked) {
+		XARRAY_GROW(search->rejected, search->nrejected);
 		(void)strlcpy(search->rejected[search->nrejected++], key,
 		    POSITION_KEY_SIZE);
+	}
 	if (alias == ALIAS_NONE ||
 	    (alias == ALIAS_SAME && *r->found_key != '\0'))
 		return (false);
@@ -121,8 +123,9 @@ remember_position(void *arg, const char *key, const struct position *p)
 	const struct resume *r = search->r;
 
 	(void)key;
-	return (!version_remember(follow_source(r->follow),
-	    resume_found_position(search), p));
+	version_remember(follow_source(r->follow),
+	    resume_found_position(search), p);
+	return (false);
 }
 
 /* Note what runs on single rotated files have stored since the file's position. */
@@ -276,11 +279,9 @@ resume_search_log(struct search *search)
 	while (!search->done && backward_next(b)) {
 		bool needs_copy = b->is_last && search->newest != nullptr;
 
-		if (needs_copy &&
-		    bk_ledger_meta_copy(search->newest, &b->meta) != 0)
-			b->status = BK_ENOMEM;
-		else
-			b->status = examine(search, &b->meta);
+		if (needs_copy)
+			xcheck(bk_ledger_meta_copy(search->newest, &b->meta));
+		b->status = examine(search, &b->meta);
 	}
 	status = backward_close(b);
 	free(search->rejected);

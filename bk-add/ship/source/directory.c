@@ -1,9 +1,9 @@
 /* directory.c - lists a directory, and searches the listing. */
 #include "bk-add/ship/source/directory.h"
 
-#include "base/array.h"
 #include "base/lower_bound.h"
 #include "base/os/clock.h"
+#include "base/xalloc.h"
 #include "bk-add/ship/source/names.h"
 #include "env/env.h"
 
@@ -42,9 +42,8 @@ add_entry(void *arg, const char *name, const struct file_info *info)
 	struct directory *d = arg;
 	struct directory_entry e = {.info = *info};
 
-	if (BK_ARRAY_GROW(d->entries, d->n) == -1 ||
-	    (e.name = strdup(name)) == NULL)
-		return (-1);
+	XARRAY_GROW(d->entries, d->n);
+	e.name = xstrdup(name);
 	d->entries[d->n++] = e;
 	return (0);
 }
@@ -124,8 +123,9 @@ get_index(struct directory *d, enum directory_key key)
 {
 	struct index_row *rows = d->indexes[key];
 
-	if (rows != NULL || (rows = calloc(d->n + 1, sizeof(*rows))) == NULL)
+	if (rows != NULL)
 		return (rows);
+	rows = xcalloc(d->n + 1, sizeof(*rows));
 	for (size_t i = 0; i < d->n; i++)
 		rows[i] = (struct index_row){value_of(&d->entries[i], key),
 		    &d->entries[i]};

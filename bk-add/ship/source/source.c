@@ -3,7 +3,6 @@
 
 #include "base/os/clock.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
 #include <sys/param.h>
@@ -17,7 +16,8 @@
 /* How long an unread file stays open while another process may be storing it. */
 #define KEEP_OPEN_WAITING (3600 * BK_SECOND)
 
-/* Return whether a directory may have changed in a way that needs a scan, without an event. */
+/* Return whether a directory may have changed in a way that needs a scan, without an
+ * event. */
 static bool
 has_unreported_change(const struct source *s, const struct directory *d)
 {
@@ -144,8 +144,10 @@ hold_live(struct source *s)
 	if (!is_new || (c = content_new(s->path, &info)) == NULL)
 		return;
 	can_stay_open = content_open(c) == 0 && !fs_is_scarce(c->fd);
-	if (!can_stay_open || !source_hold(s, c))
+	if (!can_stay_open)
 		content_free(c);
+	else
+		source_hold(s, c);
 }
 
 void
@@ -250,7 +252,8 @@ is_known_name(const struct source *s, const char *name)
 	return (false);
 }
 
-/* Count an event in s->arrivals. Return whether it is about a known file or a directory. */
+/* Count an event in s->arrivals. Return whether it is about a known file or a
+ * directory. */
 static bool
 count_event(struct source *s, const char *name, uint32_t mask)
 {

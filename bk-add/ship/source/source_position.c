@@ -107,8 +107,10 @@ load(struct source *s, const struct position *p)
 		g = s->generations[s->n - 1];
 		/* A file may be deleted before the next scan opens it again. */
 		is_open = g->file != NULL && (!g->named || g->file->fd != -1);
-		if (is_open && source_hold(s, g->file))
+		if (is_open) {
+			source_hold(s, g->file);
 			g->file = NULL;
+		}
 		generation_remove(s, s->n - 1);
 	}
 	s->horizon = p->horizon;

@@ -170,7 +170,7 @@ hash_byte(uint64_t hash, char c)
 	return ((hash ^ (uint8_t)c) * FNV_PRIME);
 }
 
-int
+void
 watch_subscribe(struct watch *w, struct watcher *watcher, const char *prefix,
     size_t len)
 {
@@ -191,7 +191,6 @@ watch_subscribe(struct watch *w, struct watcher *watcher, const char *prefix,
 		watcher->subscriptions = s;
 		(void)RB_INSERT(subscriptions, &w->subscriptions, s);
 	}
-	return (0);
 }
 
 void

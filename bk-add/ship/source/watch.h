@@ -46,7 +46,7 @@ void watch_remove(struct watch *w, struct watcher *watcher);
 /* Subscribe to the names in the watcher's present directories that consist of `len`
  * bytes of `prefix`, or continue them with a separator. An empty prefix selects all
  * names. */
-int watch_subscribe(struct watch *w, struct watcher *watcher,
+void watch_subscribe(struct watch *w, struct watcher *watcher,
     const char *prefix, size_t len);
 void watch_unsubscribe(struct watch *w, struct watcher *watcher);
 /* Pass the queued events to concerns(). The watchers are woken later. */

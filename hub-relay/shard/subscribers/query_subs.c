@@ -80,13 +80,15 @@ respond(struct page *p)
 		page.shard++;
 		page.next = TOPICS_START;
 	}
-	if (p->failed || bk_hub_topics_page_put(&page, &result) == -1)
+	if (p->failed) {
 		respond_code(p->s, p->client, p->txn_id, BK_HUB_DOWN,
 		    "the hub is out of memory");
-	else
+	} else {
+		xcheck(bk_hub_topics_page_put(&page, &result));
 		respond_when_stored(p->s, p->client,
 		    &(struct bk_hub_response){.txn_id = p->txn_id,
 			.result = bk_buf_content(&result)});
+	}
 	bk_buf_fini(&rows);
 	bk_buf_fini(&result);
 	deferred_free(p->request);

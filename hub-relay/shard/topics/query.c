@@ -88,14 +88,11 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	    .keep = {keep.age_ms, keep.bytes, keep.count},
 	    .subs = bk_buf_content(&s->scratch2),
 	};
-	if (bk_hub_topic_state_put(&state, &s->scratch) == -1)
-		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
-	else
-		respond_scratch(s, c, r,
-		    all ? NULL :
-			  "the subscription list is truncated: it exceeds the "
-			  "response size limit");
+	xcheck(bk_hub_topic_state_put(&state, &s->scratch));
+	respond_scratch(s, c, r,
+	    all ? NULL :
+		  "the subscription list is truncated: it exceeds the "
+		  "response size limit");
 	return (NEED_NOTHING);
 }
 
@@ -126,11 +123,8 @@ query_topics(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		page.next = 1;
 	}
 	page.names = bk_buf_content(&s->scratch2);
-	if (bk_hub_topics_page_put(&page, &s->scratch) == -1)
-		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
-	else
-		respond_scratch(s, c, r, NULL);
+	xcheck(bk_hub_topics_page_put(&page, &s->scratch));
+	respond_scratch(s, c, r, NULL);
 }
 
 void

@@ -54,10 +54,7 @@ write_snapshot(struct shard *s)
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	retention_save(s->retention, &s->scratch2);
 	delays_save(&s->delays, shard_clock_ms(s), &s->scratch2);
-	if (index_save(s->index, &s->scratch2) == -1) {
-		shard_fail(s, BK_ENOMEM);
-		return;
-	}
+	index_save(s->index, &s->scratch2);
 	what.extra = bk_buf_content(&s->scratch2);
 	if (snapshot_write(&what, put_piece, s) == -1 ||
 	    s->observer->save(s->observer_arg) == -1)

@@ -75,12 +75,11 @@ catalog_copy(struct catalog *c, struct catalog_item *item)
 	return (BK_OK);
 }
 
-enum bk_status
+void
 catalog_put(struct catalog *c, struct catalog_item *item)
 {
 	(void)c;
 	item->state = ITEM_IN_MANIFEST;
-	return (BK_OK);
 }
 
 enum bk_status

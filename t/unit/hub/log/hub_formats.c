@@ -187,8 +187,7 @@ index_and_snapshot(void)
 	fill(s, retention);
 	format_put("index of a shard's log", index_put(s->index, &b), &b);
 	retention_save(retention, &extra);
-	if (index_save(s->index, &extra) == -1)
-		errx(1, "a snapshot");
+	index_save(s->index, &extra);
 	format_put("snapshot of a shard",
 	    snapshot_write(&(struct snapshot){s->topics, s->producers,
 			       {bk_buf_head(&extra), bk_buf_len(&extra)}},
@@ -249,7 +248,7 @@ delays(void)
 	}
 	delays_place(&t, 12, (struct bk_shard_position){14, 15});
 	delays_save(&t, 16, &b);
-	format_put("delayed messages", 0, &b);
+	format_put("delayed messages", status, &b);
 	delays_fini(&t);
 	bk_buf_fini(&body);
 }
