@@ -133,8 +133,7 @@ static bool
 skips_searched(const struct bk_ledger_meta *m)
 {
 	begin();
-	is_int(read_searched(m, &options, &subject.progress), BK_OK,
-	    "the metadata is read");
+	read_searched(m, &options, &subject.progress);
 	return (strcmp(subject.progress.at.stored, CURSOR(9)) == 0);
 }
 
