@@ -24,14 +24,14 @@ struct command {
 
 #define LIST(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
-/* Add no option that names a file, a bookie or a cluster, or that changes anything. */
+/* These are the options that the page uses. Add none that names a file, a bookie or a cluster, or
+ * that changes anything. */
 static const struct command commands[] = {
     {"read", LIST("bk-read", "-J"),
-	LIST("any", "fields", "follow-name", "ignore-case", "journal", "merge",
+	LIST("fields", "follow-name", "ignore-case", "journal", "merge",
 	    "print-period", "tally"),
-	LIST("before", "count", "every", "exclude", "find", "for", "format",
-	    "from", "grep", "match", "number", "omit", "since", "stats",
-	    "unless", "until", "where")},
+	LIST("before", "count", "every", "find", "format", "from", "grep",
+	    "match", "number", "since", "stats", "unless", "until", "where")},
     {"logs", LIST("bk-ledger", "logs", "-J"), LIST(nullptr), LIST("match")},
 };
 

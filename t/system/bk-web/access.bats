@@ -52,9 +52,9 @@ arguments_of() {
 		is_refused 400 'not a valid log name' query read "{\"logs\":[\"$log\"]}"
 	done
 	[ ! -e ran ]
-	[ "$(arguments_of read '{"options":[["find","x --recover; $(id)\n"],["any"],["grep",""]],
+	[ "$(arguments_of read '{"options":[["find","x --recover; $(id)\n"],["merge"],["grep",""]],
 	    "logs":["app","7a"]}')" = \
-	    '"bk-read" "-J" "--find=x --recover; $(id)\n" "--any" "--grep=" "app" "7a"' ]
+	    '"bk-read" "-J" "--find=x --recover; $(id)\n" "--merge" "--grep=" "app" "7a"' ]
 }
 
 @test "every option of the real commands is refused, unless it is known to be harmless" {
@@ -71,8 +71,8 @@ arguments_of() {
 		done <options | sort | xargs >"$path.allowed"
 	done
 	[ "$(<logs.allowed)" = match ]
-	[ "$(<read.allowed)" = "any before count every exclude fields find follow-name for format from \
-grep ignore-case journal match merge number omit print-period since stats tally unless until where" ]
+	[ "$(<read.allowed)" = "before count every fields find follow-name format from \
+grep ignore-case journal match merge number print-period since stats tally unless until where" ]
 }
 
 @test "a position cannot reach the ledger of another log, and reading recovers nothing" {
