@@ -5,14 +5,16 @@
 #include "base/xalloc.h"
 #include "format/format.h"
 
+/* The loop has no early exit, so that the compiler can vectorize it. */
 static bool
 is_plain(struct bk_bytes text)
 {
+	uint8_t needs_escape = 0;
+
 	for (size_t i = 0; i < text.len; i++)
-		if (text.data[i] < ' ' || text.data[i] > '~' ||
-		    text.data[i] == '\\')
-			return (false);
-	return (true);
+		needs_escape |= (text.data[i] < ' ') | (text.data[i] > '~') |
+		    (text.data[i] == '\\');
+	return (needs_escape == 0);
 }
 
 /* Escapes the control characters other than tabs. */

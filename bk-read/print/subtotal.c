@@ -14,8 +14,8 @@ struct subtotals {
 	struct matcher *matcher; /* NULL if every entry matches. */
 	struct unless *unless;   /* The matcher's test for --unless, or NULL. */
 	struct output *out;
-	struct fields
-	    *follower; /* The parser of `out` if it shares a scan, or NULL. */
+	/* The parser of `out` if it shares a scan, or NULL. */
+	struct fields *follower;
 	/* Until this thread has seen each key, the main thread may still be looking for it. */
 	struct key_survey *keys;
 };

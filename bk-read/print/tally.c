@@ -269,7 +269,7 @@ tally_join(struct tally *t, const struct tally *part)
 	return (true);
 }
 
-static struct tally_row
+static inline struct tally_row
 row_of(const struct tally *t, const struct string_item *item)
 {
 	struct bk_bytes key = string_of(&t->counts, item);
