@@ -7,6 +7,8 @@
  */
 #include "hub-pub/json_line.h"
 
+#include "base/text/prefix.h"
+#include "base/text/text.h"
 #include "base/xalloc.h"
 #include "format/format.h"
 #include "format/headers.h"
@@ -21,7 +23,6 @@
 #include <sys/param.h>
 
 #define NO_MEMORY "out of memory"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define NUL_ESCAPE "\\u0000"
 #define DECODE_FLAGS \
 	(JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL)
@@ -322,30 +323,19 @@ get_parts_of_tree(struct json_line *j, const json_t *object)
 	return (why);
 }
 
-/* Return the closing quote of the string that begins at `quote`, or the end of the
- * text. */
-static char *
-end_of_string(char *quote)
-{
-	char *at = quote + 1;
-
-	while (*at != '\0' && *at != '"')
-		at += at[0] == '\\' && at[1] != '\0' ? 2 : 1;
-	return (at);
-}
-
 /* In the keys of a JSON text, replace each escaped NUL byte with U+0001. */
 static void
-mask_nul_in_keys(char *text)
+mask_nul_in_keys(char *text, size_t len)
 {
-	char *at, *end;
+	struct bk_bytes rest = {(const uint8_t *)text, len}, string = {};
 
-	for (; (at = strchr(text, '"')) != NULL; text = end + 1) {
-		if (*(end = end_of_string(at)) == '\0')
-			return;
-		if (end[1 + strspn(end + 1, " \t\r")] != ':')
+	for (uint8_t token, previous = 0;
+	     (token = bk_json_token(&rest, &string)) != 0; previous = token) {
+		if (token != ':' || previous != '"')
 			continue;
-		for (; at < end; at += *at == '\\' ? 2 : 1)
+		for (char *at = text + ((const char *)string.data - text),
+			  *end = at + string.len;
+		     at < end; at += *at == '\\' ? 2 : 1)
 			if (strncmp(at, NUL_ESCAPE, strlen(NUL_ESCAPE)) == 0)
 				at[strlen(NUL_ESCAPE) - 1] = '1';
 	}
@@ -369,7 +359,7 @@ parse_with_nul_in_key(struct json_line *j, const char *text, size_t len)
 	json_t *object;
 
 	memcpy(masked, text, len);
-	mask_nul_in_keys(masked);
+	mask_nul_in_keys(masked, len);
 	if ((object = json_loadb(masked, len, DECODE_FLAGS, &error)) == NULL)
 		why = invalid_json(j, &error);
 	else if (json_object_get(object, "headers_b64") == NULL)
@@ -401,11 +391,11 @@ parse_unusual(struct json_line *j, const char *text, size_t len)
 const char *
 json_line_parse(struct json_line *j, struct bk_bytes line)
 {
-	size_t mark = strlen(BYTE_ORDER_MARK);
+	size_t mark = strlen(BK_BOM);
 	struct members members;
 	struct bk_bytes trimmed;
 
-	if (line.len >= mark && memcmp(line.data, BYTE_ORDER_MARK, mark) == 0)
+	if (bk_begins_with(line, BK_BOM))
 		line = (struct bk_bytes){line.data + mark, line.len - mark};
 	if (line.len == 0)
 		return (parse_unusual(j, "", 0));
