@@ -168,6 +168,33 @@ source_refresh(struct source *s, bool notified)
 	manage_descriptors(s);
 }
 
+enum fate
+source_fate(struct source *s, const char *path, const struct file_info *info)
+{
+	const struct record *r = group_own_record(s, info);
+
+	/* Since the last scan, an empty file may have become a copy, or a copy may have
+	 * gained other lines. */
+	s->rescan |= r == NULL ||
+	    (r->size != info->size && (r->fate == FATE_COPY || r->size == 0));
+	/* The selection may have added a compressed file since then, which the scan has
+	 * therefore not compared with the live one. */
+	s->rescan |= r != NULL && r->fate == FATE_NONE && r->is_unselected &&
+	    names_has_compression_suffix(path_name(path));
+	/* An outage may be long, so leave its scans to source_schedule(). */
+	if (!source_awaits_log(s))
+		source_refresh(s, true);
+	r = group_own_record(s, info);
+	if (r != NULL && r->fate == FATE_READ && s->positioned)
+		return (FATE_READ);
+	if (s->positioned && s->settled)
+		return (r != NULL ? r->fate : FATE_NONE);
+	if (source_names_version(s, path_name(path)) ||
+	    (r != NULL && r->fate != FATE_NONE))
+		return (s->positioned ? FATE_UNDECIDED : FATE_POSTPONED);
+	return (s->positioned ? FATE_UNDECIDED : FATE_NONE);
+}
+
 bool
 source_is_ready(const struct source *s)
 {

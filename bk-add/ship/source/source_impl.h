@@ -1,4 +1,36 @@
-/* source_impl.h - the declarations that the parts of source.h share. */
+/*
+ * source_impl.h - the declarations that the parts of source.h share.
+ *
+ * Read the folder in the order below. A file calls only the files above it.
+ *
+ * What is known about names and directories:
+ *   names.c            finds the stamps in the names of rotated files
+ *   directory.c        lists a directory
+ *   watch.c            dispatches inotify events and timeouts
+ * What is known about a source and its files:
+ *   state.c            notes errors, losses and the need for a scan
+ *   generation.c       keeps the marks of a generation in step with its file
+ *   evidence.c         says what the name and the times of a file suggest
+ *   dormancy.c         decides whether a file is dormant
+ *   group.c            looks up what other sources have recorded about a file
+ *   vacancy.c          decides whether a source's path is a rotated name of another
+ *   alias.c            recognizes a file in the position of another path or host
+ * The steps of a scan; see recognition.h:
+ *   candidates.c       lists the files that may hold generations
+ *   score.c            rates a file for a generation
+ *   claims.c           keeps each file with one source
+ *   missing.c          decides about the generations that no file matches
+ *   locate.c           finds the file of each known generation
+ *   duplicate.c        decides whether a new file is a copy
+ *   sequence.c         orders the new files
+ *   continuity.c       warns unless no generation was missed
+ *   discover.c         adds the new generations
+ *   fate.c             records what the scan has done with each file
+ *   scan.c             runs these steps
+ * The source as a whole:
+ *   source.c           decides when to scan, and which files stay open
+ *   source_position.c  converts between the generations and the stored position
+ */
 #ifndef ADD_SOURCE_IMPL_H
 #define ADD_SOURCE_IMPL_H
 
@@ -52,6 +84,18 @@ struct scan {
 	/* True if the source's path has the rotated files of another one. */
 	bool is_archive;
 };
+
+/* What the last scan of a source has done with a file. */
+struct record {
+	uint64_t device, inode, source_number;
+	int64_t birth, size;
+	struct source *source;
+	enum fate fate;
+	bool is_unselected; /* True if its membership was MEMBER_NOT. */
+	RB_ENTRY(record) link;
+};
+
+RB_PROTOTYPE(records, record, link, compare_records)
 
 /* These loops go from the oldest to the newest. The body must not add or remove an element. */
 #define CANDIDATES_FOREACH(c, scan) \
@@ -243,9 +287,10 @@ bool dormancy_explains_loss(const struct scan *scan,
 
 /* group.c */
 
-/* Replace the source's records by the results of the scan. */
-void group_record(struct scan *scan);
 void group_forget(struct source *s);
+/* Return the record that `s` has of the file, or NULL. */
+const struct record *group_own_record(const struct source *s,
+    const struct file_info *info);
 /* Return the next source after `previous`, which is NULL at first, that has the lines of a
  * file beside `s` and can follow the file there. Return NULL if there is no other. */
 const struct source *group_next_claimant(const struct source *s,
@@ -254,6 +299,11 @@ const struct source *group_next_claimant(const struct source *s,
  * content of the compressed file `copy`. That source claims the copy only after the
  * compressor has deleted the original. */
 bool group_knows_copy(const struct source *s, struct content *copy);
+
+/* fate.c */
+
+/* Replace the source's records by the results of the scan. */
+void group_record(struct scan *scan);
 
 /* scan.c */
 
