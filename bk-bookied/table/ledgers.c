@@ -6,6 +6,9 @@
  * starts. A full segment is split in two according to the next bit of the hash.
  * If the directory is too small to use that bit, the directory is doubled
  * first.
+ *
+ * The slots hold the ledgers themselves, and no add waits for a rehash of the
+ * whole table. The rows "ledgers" and "sizes" of "make bench" need that.
  */
 #include "bk-bookied/table/ledgers.h"
 

@@ -5,6 +5,8 @@
  * sequential adds touch few cache lines. Collisions are resolved by linear
  * probing. Each slot stores 32 bits of the hash, so the table can grow without
  * reading the entries.
+ *
+ * The row "adds_small" of "make bench" needs this special table.
  */
 #include "bk-bookied/table/memtable.h"
 

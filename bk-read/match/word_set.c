@@ -5,6 +5,8 @@
  * text, so a search examines only every `stride`th offset of a payload. Confirming takes
  * one lookup for each possible length, even if all texts begin alike. Long texts have too
  * many lengths for that, so they are confirmed in a sorted array.
+ *
+ * The rows "many_ids" of "make bench" need this special table.
  */
 #include "bk-read/match/word_set.h"
 
