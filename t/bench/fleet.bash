@@ -17,7 +17,7 @@ divide_into_runs() {
 
 # run_timer UNIT: runs the command of a supplied service on the cluster of $BK_CLUSTER.
 run_timer() {
-	sed -n 's| -C [^ ]*||; s|^ExecStart=[^ ]*/bk-ledger ||p' "bk-ledger/etc/$1.service" |
+	sed -n 's| -C [^ ]*||; s|^ExecStart=[^ ]*/bk-ledger ||p' "bk-ledger/units/$1.service" |
 	    xargs "$bin/bk-ledger" >/dev/null || die "$1.service"
 }
 

@@ -62,7 +62,7 @@ make_target() {
 
 @test "create-cluster.sh fails if it cannot read the configuration" {
 	sed "s|/usr/local/bin/||; s|/etc/bk/|$dir/|; s|^dir=.*|dir=$dir/cluster|" \
-	    "$top/bk-bookied/etc/create-cluster.sh" >create
+	    "$top/bk-bookied/units/create-cluster.sh" >create
 	run -78 sh create
 	echo "cluster local:$dir/store" >config
 	sh create
@@ -111,7 +111,7 @@ make_target() {
 }
 
 @test "every setting in the example configuration is valid" {
-	sed 's/^#\([a-z]\)/\1/' "$top/bk-bookied/etc/config" >config
+	sed 's/^#\([a-z]\)/\1/' "$top/bk-bookied/units/config" >config
 	bk-ledger config -C config | grep -F 'zk://zk1,zk2,zk3/ledgers'
 }
 

@@ -40,17 +40,17 @@ spy() {
 	plan demo-programs >commands
 	[ "$(grep -oP -- '-o \S*/bin/\K\S+' commands | LC_ALL=C sort | xargs)" = \
 	    'bk-add bk-bookied bk-ledger bk-read bk-ship hub-pub hub-relay hub-sub' ]
-	run -1 grep -E 'obj/(lib/api|bk-add/journal|bk-add/listen)/' commands
-	install -D /dev/null new/obj/bk-add/listen/main.o
+	run -1 grep -E 'obj/(lib/api|bk-add/bk-journal|bk-add/bk-listen)/' commands
+	install -D /dev/null new/obj/bk-add/bk-listen/main.o
 	plan demo-programs >commands
-	[ "$(grep -c 'nm -uP .*/bk-add/listen/main\.o' commands)" = 2 ]
+	[ "$(grep -c 'nm -uP .*/bk-add/bk-listen/main\.o' commands)" = 2 ]
 }
 
 @test "the other programs can be built after those of the demo" {
 	mkdir -p tree/build
 	ln -s "$top"/{Makefile,lib,bk-*,hub-*} tree
 	cp -a "$build"/{obj,gen,command,zookeeper-client} tree/build
-	rm -r tree/build/obj/bk-add/listen
+	rm -r tree/build/obj/bk-add/bk-listen
 	env -u MAKEFLAGS make -s -C tree demo-programs
 	[ ! -e tree/build/bin/bk-listen ]
 	env -u MAKEFLAGS make -s -C tree build/bin/bk-{add,listen}

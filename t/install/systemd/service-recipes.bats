@@ -81,7 +81,7 @@ load ../../lib/shell/machine
 	soon_prints 0 'hub-sub -s mailer --lag reminders'
 	# The manual must reset every setting of the sandbox.
 	diff <(sed -n '/^NoNewPrivileges/,/^$/s/^\([A-Za-z]*\)=.*/\1/p' \
-	    "$top/hub-sub/etc/hub-sub@.service") <(sed -n '/^NoNewPrivileges/,$s/=.*//p' settings)
+	    "$top/hub-sub/units/hub-sub@.service") <(sed -n '/^NoNewPrivileges/,$s/=.*//p' settings)
 }
 
 @test "Receive syslog: the unit receives on port 514" {

@@ -84,7 +84,7 @@ try_inetd() {
 	try_inetd
 	readme_block 6 | sed 's,^\*/5,*,' | user 'crontab -'
 	feed_services 1
-	for timer in "$top"/*/etc/*.timer; do
+	for timer in "$top"/*/units/*.timer; do
 		fire "$(basename "$timer" .timer)"
 	done
 
@@ -145,7 +145,7 @@ try_inetd() {
 
 @test "the boot waits for no service during an outage" {
 	machines create one
-	units=$(cd "$top" && grep -l multi-user.target -- */etc/*.service | sed 's,.*/,,; s/@/@3182/')
+	units=$(cd "$top" && grep -l multi-user.target -- */units/*.service | sed 's,.*/,,; s/@/@3182/')
 	# This worker's start never ends.
 	root "echo cluster zk://127.0.0.1/ledgers >>/etc/bk/config
 	    printf '%s\n' COMMAND=cat OPTIONS=--wait HUB_SUB_NOTIFY=9999 >/etc/bk/sub-3182.env

@@ -16,7 +16,7 @@ row() {
 	while read -ra words; do
 		row "${words[@]}"
 	done <table | sort >listed
-	for file in "$top"/*/etc/*.{service,socket,timer} "$top"/*/*/units/*; do
+	for file in "$top"/*/units/*.{service,socket,timer}; do
 		unit=$(basename "$file" .service)
 		settings=$(sed -n 's/%i/X/; s,^EnvironmentFile=-/etc/bk/,,p' "$file")
 		[[ $file != *.service ]] || settings=${settings:-config}

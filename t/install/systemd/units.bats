@@ -16,7 +16,7 @@ setup() {
 	enter_own_folder
 	open_way
 	cp -r "$build/bin" "$build/lib" .
-	cp "$top"/*/etc/*.service .
+	cp "$top"/*/units/*.service .
 	mkdir srv
 	local cluster=local:/srv/store
 	[ "$store" != zk ] || cluster=zk://$ZK/units-$BATS_TEST_NUMBER

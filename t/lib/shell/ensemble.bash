@@ -20,8 +20,8 @@ write_ensemble() {
 # run_member NAME [JAVA_OPTION...]
 run_member() {
 	trap - DEBUG ERR
-	# shellcheck source=bk-ledger/etc/watch-zookeeper.sh
-	. "$top/bk-ledger/etc/watch-zookeeper.sh"
+	# shellcheck source=bk-ledger/bk-server/watch-zookeeper.sh
+	. "$top/bk-ledger/bk-server/watch-zookeeper.sh"
 	# shellcheck disable=SC2317 # for watch_output
 	say() { echo "$*" >&2; }
 	unset GLIBC_TUNABLES

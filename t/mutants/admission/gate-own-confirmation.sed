@@ -1,4 +1,4 @@
-# bk-bookied/gate/main.c
+# bk-bookied/bk-gate/main.c
 # A gate does not confirm a revocation for another gate with the same host name.
 # test: t/system/bk-gate/serving.bats
 # case: gates whose hosts have the same name confirm the admitted keys separately

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # A new name cannot point to another's chain.
 # test: t/system/bk-gate/rules.bats
 # case: a log is created only empty, and with a name of the machine

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/evidence.c
+# bk-bookied/bk-gate/rules/evidence.c
 # A summary claims no order that earlier ledgers lack.
 # test: t/system/bk-gate/rules.bats
 # case: a ledger cannot claim that earlier ones are older than itself

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer cannot write the clock's history.
 # test: t/system/bk-gate/rules.bats
 # case: whatever the rules do not list is refused

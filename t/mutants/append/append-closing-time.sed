@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A closed ledger keeps its time of closing.
 # test: t/system/bk-gate/rules.bats
 # case: a closed ledger keeps its entries and its time of closing

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ids.c
+# bk-bookied/bk-gate/rules/ids.c
 # A peer cannot move the id counter.
 # test: t/system/bk-gate/rules.bats
 # case: a machine cannot move the id counter

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/evidence.c
+# bk-bookied/bk-gate/rules/evidence.c
 # One dead bookie does not block a close.
 # test: t/system/bk-gate/rules.bats
 # case: one dead bookie does not stop a writer whose ack quorum is 1

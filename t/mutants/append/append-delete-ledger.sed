@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A peer deletes no ledger that a log lists.
 # test: t/system/bk-gate/rules.bats
 # case: only a ledger that no log lists can be deleted

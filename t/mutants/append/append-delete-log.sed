@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # A peer deletes a log only after its entries have expired.
 # test: t/system/bk-gate/rules.bats
 # case: a log can be deleted only when its entries have expired

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # The deletion of a log removes only its own name.
 # test: t/system/bk-gate/rules.bats
 # case: the deletion of an empty log removes no other name

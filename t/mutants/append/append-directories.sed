@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer cannot list chains or ledgers.
 # test: t/system/bk-gate/rules.bats
 # case: a machine can list neither chains nor ledgers

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer uses each id once.
 # test: t/system/bk-gate/rules.bats
 # case: chains and ledgers get only ids that the connection has drawn

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ids.c
+# bk-bookied/bk-gate/rules/ids.c
 # A peer uses only the ids that it has drawn.
 # test: t/system/bk-gate/rules.bats
 # case: chains and ledgers get only ids that the connection has drawn

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/properties.c
+# bk-bookied/bk-gate/rules/properties.c
 # The gate computes the summary of earlier ledgers.
 # test: t/system/bk-gate/rules.bats
 # case: the gate replaces the summary of earlier ledgers

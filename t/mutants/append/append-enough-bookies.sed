@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/evidence.c
+# bk-bookied/bk-gate/rules/evidence.c
 # The check of a close needs enough bookies.
 # test: t/system/bk-gate/rules.bats
 # case: a close waits for enough bookies, but not for all

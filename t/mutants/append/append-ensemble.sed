@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A ledger lists only bookies of the cluster.
 # test: t/system/bk-gate/rules.bats
 # case: a ledger lists only bookies of the cluster, each once

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/evidence.c
+# bk-bookied/bk-gate/rules/evidence.c
 # The check of a close fences the ledger.
 # test: t/system/bk-gate/rules.bats
 # case: the check of a close fences the ledger

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/access.c
+# bk-bookied/bk-gate/rules/access.c
 # A peer cannot change the metadata of an index.
 # test: t/system/bk-gate/rules.bats
 # case: an index belongs to the servers

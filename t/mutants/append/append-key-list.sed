@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # Only an administrator has access to the list of keys.
 # test: t/system/bk-gate/rules.bats
 # case: the rights to read or change all logs do not cover the list of keys

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A ledger does not end after its last entry.
 # test: t/system/bk-gate/rules.bats
 # case: a ledger is closed only at its end

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A new ledger has the name of its chain.
 # test: t/system/bk-gate/rules.bats
 # case: a new ledger is empty, and has the name of its own chain

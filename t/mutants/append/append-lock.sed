@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # A peer's lock is ephemeral.
 # test: t/system/bk-gate/rules.bats
 # case: a lock must be ephemeral, and a page changes only with its record

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/evidence.c
+# bk-bookied/bk-gate/rules/evidence.c
 # A ledger's lowest time covers its entries.
 # test: t/system/bk-gate/rules.bats
 # case: forged times of a close hide no entry

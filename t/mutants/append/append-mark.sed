@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer marks only its own ledgers for repair.
 # test: t/system/bk-gate/rules.bats
 # case: a machine can mark only its own ledgers for repair, and cannot remove a mark

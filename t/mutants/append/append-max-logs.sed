@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # A key has a limited number of logs.
 # test: t/system/bk-gate/rules.bats
 # case: a key has a limited number of logs

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # A log lists only ledgers that were created for it.
 # test: t/system/bk-gate/rules.bats
 # case: a log lists only its own ledgers, each once

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer looks up only the names that it may see.
 # test: t/system/bk-gate/rules.bats
 # case: a machine sees only the names of its own logs

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A list of names has only those that the peer may see.
 # test: t/system/bk-gate/rules.bats
 # case: a machine sees only the names of its own logs

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A parking note counts only confirmed entries.
 # test: t/system/bk-gate/rules.bats
 # case: a ledger is parked only at its confirmed end

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # An earlier fragment is fixed.
 # test: t/system/bk-gate/rules.bats
 # case: a new fragment cannot take confirmed entries to another bookie

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A transaction changes at most one ledger.
 # test: t/system/bk-gate/rules.bats
 # case: a transaction changes at most one ledger

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/properties.c
+# bk-bookied/bk-gate/rules/properties.c
 # An open ledger has no summary.
 # test: t/system/bk-gate/rules.bats
 # case: forged times of an open ledger do not survive a recovery by the server

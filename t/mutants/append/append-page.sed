@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # An append keeps the earlier ledgers of the page.
 # test: t/system/bk-gate/rules.bats
 # case: an append keeps the earlier ledgers of the page

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # An appended ledger was created after the end of the log.
 # test: t/system/bk-gate/rules.bats
 # case: a ledger that was created before the log's end cannot be appended

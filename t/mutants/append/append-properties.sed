@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/properties.c
+# bk-bookied/bk-gate/rules/properties.c
 # A peer sets only the listed properties of a ledger.
 # test: t/system/bk-gate/rules.bats
 # case: a machine cannot set the properties that backdate a ledger or excuse a loss

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer cannot read the chain of another's log.
 # test: t/system/bk-gate/rules.bats
 # case: a machine cannot read another's chain or ledger

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A peer cannot read the metadata of another's ledger.
 # test: t/system/bk-gate/rules.bats
 # case: a machine cannot read another's chain or ledger

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/access.c
+# bk-bookied/bk-gate/rules/access.c
 # A right to read gives no right to write.
 # test: t/system/bk-gate/rules.bats
 # case: a right to read gives no right to write

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # A ledger's state only advances.
 # test: t/system/bk-gate/rules.bats
 # case: a recovery cannot be undone

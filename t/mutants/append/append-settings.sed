@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/ledgers.c
+# bk-bookied/bk-gate/rules/ledgers.c
 # The settings of a ledger are fixed.
 # test: t/system/bk-gate/rules.bats
 # case: the settings of a ledger are fixed

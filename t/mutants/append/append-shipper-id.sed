@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/shippers.c
+# bk-bookied/bk-gate/rules/shippers.c
 # A shipper's record has the id that belongs to it.
 # test: t/system/bk-gate/rules.bats
 # case: the record of a shipper belongs to its machine

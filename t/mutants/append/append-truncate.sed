@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # A peer neither truncates a log nor changes its settings.
 # test: t/system/bk-gate/rules.bats
 # case: a machine can neither truncate its log nor change its retention

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # An admitted key's add only appends, even without a pattern.
 # test: t/system/bk-gate/rules.bats
 # case: an admitted key with an unlimited add can only append

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # A write that no rule lists is refused.
 # test: t/system/bk-gate/rules.bats
 # case: whatever the rules do not list is refused

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/evidence.c
+# bk-bookied/bk-gate/rules/evidence.c
 # A summary does not declare unsorted entries sorted.
 # test: t/system/bk-gate/rules.bats
 # case: forged times of unsorted entries hide none of them

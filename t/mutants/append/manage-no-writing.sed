@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/chains.c
+# bk-bookied/bk-gate/rules/chains.c
 # The right admin=NAME gives no right to write.
 # test: t/system/bk-gate/managing.bats
 # case: admin=NAME needs no other right, and gives none

@@ -1,4 +1,4 @@
-# bk-bookied/gate/sessions.c
+# bk-bookied/bk-gate/sessions.c
 # Resuming a session closes its earlier connection.
 # test: t/unit/meta/meta_gate.c
 # case: a write on an abandoned connection never takes effect

@@ -1,4 +1,4 @@
-# bk-bookied/gate/sessions.c
+# bk-bookied/bk-gate/sessions.c
 # A gate ends a session that stays silent for its timeout.
 # test: t/unit/meta/meta_gate.c
 # case: only a silent session expires

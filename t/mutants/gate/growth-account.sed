@@ -1,4 +1,4 @@
-# bk-bookied/gate/sessions.c
+# bk-bookied/bk-gate/sessions.c
 # A key's growth outlasts its sessions.
 # test: t/system/bk-gate/growth.bats
 # case: a key cannot add more than its limit, over any number of sessions

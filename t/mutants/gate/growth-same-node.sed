@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/growth.c
+# bk-bookied/bk-gate/rules/growth.c
 # A transaction frees the data of a node only once.
 # test: t/system/bk-gate/growth.bats
 # case: a transaction gets nothing back twice for one node

@@ -1,4 +1,4 @@
-# bk-bookied/gate/link.c
+# bk-bookied/bk-gate/link.c
 # Resuming a session raises the version of its fence.
 # test: t/unit/meta/gate_link.c
 # case: each resumption fences the writes of earlier links

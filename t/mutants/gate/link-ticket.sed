@@ -1,4 +1,4 @@
-# bk-bookied/gate/link.c
+# bk-bookied/bk-gate/link.c
 # A ticket is bound to the client's key.
 # test: t/unit/meta/gate_link.c
 # case: a ticket is valid only for its key and its session

@@ -1,4 +1,4 @@
-# bk-bookied/gate/client.c
+# bk-bookied/bk-gate/client.c
 # A session ends only after the calls that precede its BYE.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a session ends only after the calls that precede its BYE

@@ -1,4 +1,4 @@
-# bk-bookied/gate/connection.c
+# bk-bookied/bk-gate/connection.c
 # An event follows the reply that has set its watch.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: later replies and their events wait for a write that is repeated

@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # No check runs while a session's fence changes.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: with ZooKeeper, the fence allows for the locks in flight

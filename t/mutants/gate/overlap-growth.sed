@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # A key's limit on growth counts its calls in flight.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: the limit on growth counts the calls in flight

@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # With ZooKeeper, a session's fence allows for its locks in flight.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: with ZooKeeper, the fence allows for the locks in flight

@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/scope.c
+# bk-bookied/bk-gate/rules/scope.c
 # The calls for one log stay in order.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: the calls for one log stay in order

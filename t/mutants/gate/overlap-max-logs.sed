@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # A key's limit on logs counts its creations in flight.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: the limit on logs counts the creations of all connections

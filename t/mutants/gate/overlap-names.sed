@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/rules.c
+# bk-bookied/bk-gate/rules/rules.c
 # The cached names stay while a check relies on them.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: the cached names outlast the checks in progress

@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # A new fragment is checked again if it has waited for earlier calls.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a provisional verdict expires if it is perishable

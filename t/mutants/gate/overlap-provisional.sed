@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # Only the first call of a queue is refused.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a refusal that an earlier call lifts is not sent

@@ -1,4 +1,4 @@
-# bk-bookied/gate/request.c
+# bk-bookied/bk-gate/request.c
 # A call that never runs costs no growth.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a closed connection runs no more calls, and pays for none

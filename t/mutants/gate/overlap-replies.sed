@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # Replies keep the order of the calls.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: later replies and their events wait for a write that is repeated

@@ -1,4 +1,4 @@
-# bk-bookied/gate/sessions.c
+# bk-bookied/bk-gate/sessions.c
 # A revocation drops the calls that are not in the store.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a revocation drops the calls that are not in the store

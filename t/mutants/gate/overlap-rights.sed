@@ -1,4 +1,4 @@
-# bk-bookied/gate/queue.c
+# bk-bookied/bk-gate/queue.c
 # A provisional verdict expires when the rights change.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a provisional verdict expires when rights change

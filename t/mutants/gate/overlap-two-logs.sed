@@ -1,4 +1,4 @@
-# bk-bookied/gate/rules/scope.c
+# bk-bookied/bk-gate/rules/scope.c
 # A call for two logs is assigned to neither.
 # test: t/unit/bookie/gate/rules_scope.c
 # case: a call for two logs or two ledgers is exclusive

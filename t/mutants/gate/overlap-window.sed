@@ -1,4 +1,4 @@
-# bk-bookied/gate/connection.c
+# bk-bookied/bk-gate/connection.c
 # A key has a limited number of calls in flight.
 # test: t/unit/bookie/gate/gate_overlap.c
 # case: a key has a limited number of calls in flight

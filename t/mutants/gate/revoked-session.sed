@@ -1,4 +1,4 @@
-# bk-bookied/gate/sessions.c
+# bk-bookied/bk-gate/sessions.c
 # A revocation ends the key's sessions.
 # test: t/system/bk-gate/revocation.bats
 # case: a revocation frees the locks of a session without a connection

@@ -1,4 +1,4 @@
-# bk-add/listen/http.c
+# bk-add/bk-listen/http.c
 # A body whose gzip data is corrupt is not confirmed.
 # test: t/system/bk-add/listen-http.bats
 # case: web pages, other methods and encodings, and bodies of unknown length are refused

@@ -1,4 +1,4 @@
-# bk-add/listen/http.c
+# bk-add/bk-listen/http.c
 # A web page may not add entries.
 # test: t/system/bk-add/listen-http.bats
 # case: web pages, other methods and encodings, and bodies of unknown length are refused

@@ -1,4 +1,4 @@
-# bk-add/listen/http.c
+# bk-add/bk-listen/http.c
 # A request that times out or outlives the writer gets 503.
 # test: t/system/bk-add/listen-safety.bats
 # case: a receiver that gives up confirms neither a body nor a connection

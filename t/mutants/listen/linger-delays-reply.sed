@@ -1,4 +1,4 @@
-# bk-add/listen/receiver.c
+# bk-add/bk-listen/receiver.c
 # Entries do not linger while a request waits for them.
 # test: t/system/bk-add/listen-saved.bats
 # case: --linger holds back a steady flow, but no confirmation

@@ -1,4 +1,4 @@
-# bk-add/listen/senders.c
+# bk-add/bk-listen/senders.c
 # A connection closes only once its entries are stored.
 # test: t/system/bk-add/listen-safety.bats
 # case: a connection with an unstored line stays open, and a kill resets it

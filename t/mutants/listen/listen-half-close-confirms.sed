@@ -1,4 +1,4 @@
-# bk-add/listen/senders.c
+# bk-add/bk-listen/senders.c
 # A stop does not half-close a sender that waits for its confirmation.
 # test: t/system/bk-add/listen-safety.bats
 # case: input beyond the writer's window is not confirmed, even during a stop

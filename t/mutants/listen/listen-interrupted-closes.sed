@@ -1,4 +1,4 @@
-# bk-add/listen/senders.c
+# bk-add/bk-listen/senders.c
 # A connection whose input was interrupted is reset.
 # test: t/system/bk-add/listen-safety.bats
 # case: a stop resets a connection whose last line is incomplete

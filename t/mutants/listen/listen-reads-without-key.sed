@@ -1,4 +1,4 @@
-# bk-add/listen/receiver.c
+# bk-add/bk-listen/receiver.c
 # A receiver without the log's key leaves an inherited socket unread.
 # test: t/system/bk-add/listen-saved.bats
 # case: without the key of a sealed log, nothing is saved, and an inherited socket stays unread

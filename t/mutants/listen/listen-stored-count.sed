@@ -1,4 +1,4 @@
-# bk-add/listen/receiver.c
+# bk-add/bk-listen/receiver.c
 # Only the entries that the bookies have acknowledged count as stored.
 # test: t/system/bk-add/listen-safety.bats
 # case: a confirmed body survives a kill

@@ -1,4 +1,4 @@
-# bk-add/listen/receiver.c
+# bk-add/bk-listen/receiver.c
 # A receiver that exits with unread input reports the loss.
 # test: t/system/bk-add/listen-safety.bats
 # case: a receiver that exits with unread input fails

@@ -1,4 +1,4 @@
-# bk-add/listen/saved_file.c
+# bk-add/bk-listen/saved_file.c
 # Saved lines are stored only in their own cluster.
 # test: t/system/bk-add/listen-saved.bats
 # case: another log or cluster leaves the file alone, but a moved cluster stores it

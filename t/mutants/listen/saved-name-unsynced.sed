@@ -1,4 +1,4 @@
-# bk-add/listen/saved_file.c
+# bk-add/bk-listen/saved_file.c
 # The directory of the saved lines is synced.
 # test: t/system/bk-add/listen-saved.bats
 # case: the saved file and its name are synced

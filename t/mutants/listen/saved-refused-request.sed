@@ -1,4 +1,4 @@
-# bk-add/listen/receiver.c
+# bk-add/bk-listen/receiver.c
 # The lines of a request that gets an error are not saved.
 # test: t/system/bk-add/listen-saved.bats
 # case: saved lines are stored first, once and with their times, but not those of a refused request

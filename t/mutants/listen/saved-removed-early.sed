@@ -1,4 +1,4 @@
-# bk-add/listen/replay.c
+# bk-add/bk-listen/replay.c
 # A file is removed only when all its lines are stored.
 # test: t/system/bk-add/listen-saved.bats
 # case: the file stays until its last line is stored

@@ -1,4 +1,4 @@
-# bk-add/listen/receiver.c
+# bk-add/bk-listen/receiver.c
 # The lines for an encrypted log are not saved without its key.
 # test: t/system/bk-add/listen-saved.bats
 # case: a waiting receiver saves nothing if the log has become sealed

@@ -1,4 +1,4 @@
-# bk-ledger/etc/convert.sh
+# bk-ledger/bk-server/convert.sh
 # The conversion does not end the old keys unless it has read which hosts use them.
 # test: t/system/bk-ledger/old-keys.bats
 # case: the check for old keys fails if it cannot read the records

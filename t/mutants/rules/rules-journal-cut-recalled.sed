@@ -1,4 +1,4 @@
-# bk-add/journal/cut_streams.c
+# bk-add/bk-journal/cut_streams.c
 # A run finds the lines that are cut at its position.
 # test: t/unit/add/journal_entry_rules.c
 # case: a run masks the rest of a line that an earlier run has begun

@@ -1,4 +1,4 @@
-# bk-add/journal/entry_rules.c
+# bk-add/bk-journal/entry_rules.c
 # The cursor of a masked entry confirms no guess of its secret.
 # test: t/unit/add/journal_entry_rules.c
 # case: no stored cursor has the hash of a secret

@@ -1,4 +1,4 @@
-# bk-add/journal/entry_rules.c
+# bk-add/bk-journal/entry_rules.c
 # No part of a cut line is omitted.
 # test: t/unit/add/journal_entry_rules.c
 # case: no part of a line is omitted

@@ -1,4 +1,4 @@
-# bk-add/journal/stamp.c
+# bk-add/bk-journal/stamp.c
 # The position at an unstored entry confirms no guess of its secret.
 # test: t/unit/add/journal_entry_rules.c
 # case: no stored cursor has the hash of a secret

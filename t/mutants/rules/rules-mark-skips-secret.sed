@@ -1,4 +1,4 @@
-# bk-add/ship/content/progress_mark.c
+# bk-add/bk-ship/content/progress_mark.c
 # No mark covers a byte that a mask hides.
 # test: t/system/bk-add/files/ship-gaps.bats
 # case: files that differ only in their secrets leave the same hashes, whatever later runs mask

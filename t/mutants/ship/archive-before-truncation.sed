@@ -1,4 +1,4 @@
-# bk-add/ship/source/duplicate.c
+# bk-add/bk-ship/source/duplicate.c
 # An archive is stored even if the truncated file begins with its lines again.
 # test: t/system/bk-add/files/ship-repetitions.bats
 # case: an archive with which the truncated file begins again is stored, with a warning

@@ -1,4 +1,4 @@
-# bk-add/ship/content/decoder.c
+# bk-add/bk-ship/content/decoder.c
 # An archive that is cut off is not complete.
 # test: t/unit/add/archive_end.c
 # case: gzip: a file is complete only at the end of a stream

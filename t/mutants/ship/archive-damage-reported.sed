@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow_read.c
+# bk-add/bk-ship/follow/follow_read.c
 # A shipper reports an archive that ends too early.
 # test: t/system/bk-add/files/ship-read-errors.bats
 # case: an archive that is cut off is reported

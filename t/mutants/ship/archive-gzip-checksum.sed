@@ -1,4 +1,4 @@
-# bk-add/ship/content/decoder.c
+# bk-add/bk-ship/content/decoder.c
 # An archive with a wrong checksum is not complete.
 # test: t/unit/add/archive_end.c
 # case: gzip: a file with a damaged trailer is not complete

@@ -1,4 +1,4 @@
-# bk-add/ship/content/decoder.c
+# bk-add/bk-ship/content/decoder.c
 # A read error is not the end of an archive.
 # test: t/unit/add/archive_end.c
 # case: gzip: a read error is not the end of a file

@@ -1,4 +1,4 @@
-# bk-add/ship/source/duplicate.c
+# bk-add/bk-ship/source/duplicate.c
 # A file that was finished before the live one began is not its copy.
 # test: t/system/bk-add/files/ship-repetitions.bats
 # case: an archive that equals the start of another generation is stored

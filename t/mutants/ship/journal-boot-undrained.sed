@@ -1,4 +1,4 @@
-# bk-add/journal/round.c
+# bk-add/bk-journal/round.c
 # The position moves to the end of a boot only once its entries are acknowledged.
 # test: t/unit/add/journal_position.c
 # case: the position does not leave a boot with unacknowledged entries

@@ -1,4 +1,4 @@
-# bk-add/journal/cursor.c
+# bk-add/bk-journal/cursor.c
 # Entries that filters have omitted are skipped only by the same filters.
 # test: t/unit/add/journal_position.c
 # case: omitted entries are skipped only by the same filters

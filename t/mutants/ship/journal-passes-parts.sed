@@ -1,4 +1,4 @@
-# bk-add/journal/journal.c
+# bk-add/bk-journal/journal.c
 # The position passes an oversized entry only with its last part.
 # test: t/unit/add/journal_position.c
 # case: the position passes an oversized entry only with its last part

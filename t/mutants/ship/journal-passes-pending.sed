@@ -1,4 +1,4 @@
-# bk-add/journal/journal.c
+# bk-add/bk-journal/journal.c
 # The position passes only acknowledged journal entries.
 # test: t/unit/add/journal_position.c
 # case: the position passes only acknowledged journal entries

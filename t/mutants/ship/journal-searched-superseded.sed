@@ -1,4 +1,4 @@
-# bk-add/journal/cursor.c
+# bk-add/bk-journal/cursor.c
 # The searched position applies only while its ledger is empty.
 # test: t/unit/add/journal_position.c
 # case: omitted entries are skipped only by the same filters

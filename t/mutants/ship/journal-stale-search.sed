@@ -1,4 +1,4 @@
-# bk-add/journal/journal.c
+# bk-add/bk-journal/journal.c
 # A ledger is added only if the log is as the search saw it.
 # test: t/unit/add/journal_position.c
 # case: a ledger is added only if the log is as the search saw it

@@ -1,4 +1,4 @@
-# bk-add/ship/source/duplicate.c
+# bk-add/bk-ship/source/duplicate.c
 # A later file of a series is stored even if an older one starts with its lines.
 # test: t/system/bk-add/files/ship-repetitions.bats
 # case: an archive that equals the start of another generation is stored

@@ -1,4 +1,4 @@
-# bk-add/ship/history/search.c
+# bk-add/bk-ship/history/search.c
 # A failed search for the imported archives is an error.
 # test: t/unit/add/search_faults.c
 # case: an unreadable ledger fails the search for the imported archives

@@ -1,4 +1,4 @@
-# bk-add/journal/cursor.c
+# bk-add/bk-journal/cursor.c
 # An unreadable last entry fails the search for the journal's cursor.
 # test: t/unit/add/search_faults.c
 # case: an unreadable last entry yields no older position

@@ -1,4 +1,4 @@
-# bk-add/journal/cursor.c
+# bk-add/bk-journal/cursor.c
 # A failed search for the journal's cursor is an error.
 # test: t/unit/add/search_faults.c
 # case: an unreadable ledger fails the search for the journal's cursor

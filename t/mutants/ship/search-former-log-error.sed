@@ -1,4 +1,4 @@
-# bk-add/ship/files/resume.c
+# bk-add/bk-ship/files/resume.c
 # A failed search in the log of a file's former path is an error.
 # test: t/unit/add/search_faults.c
 # case: an unreadable ledger fails the search for a moved file's position

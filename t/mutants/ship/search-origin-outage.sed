@@ -1,4 +1,4 @@
-# bk-add/ship/files/orphans.c
+# bk-add/bk-ship/files/orphans.c
 # An outage fails the search for the origins of the logs.
 # test: t/unit/add/search_faults.c
 # case: an outage fails the search for a log's origin

@@ -1,4 +1,4 @@
-# bk-add/ship/files/resume_ledgers.c
+# bk-add/bk-ship/files/resume_ledgers.c
 # A failed search for a file's position is an error.
 # test: t/unit/add/search_faults.c
 # case: an unreadable ledger fails the search for a file's position

@@ -1,4 +1,4 @@
-# bk-add/ship/history/copies.c
+# bk-add/bk-ship/history/copies.c
 # A failed search for the originals of new archives is an error.
 # test: t/unit/add/search_faults.c
 # case: an unreadable ledger fails the search for the originals of new archives

@@ -1,4 +1,4 @@
-# bk-add/journal/rewind.c
+# bk-add/bk-journal/rewind.c
 # An outage fails the search for the last entry that the journal still has.
 # test: t/unit/add/search_faults.c
 # case: an outage fails the search for an entry that the journal still has

@@ -1,4 +1,4 @@
-# bk-add/ship/follow/stored.c
+# bk-add/bk-ship/follow/stored.c
 # A failed search for the stored lines is an error.
 # test: t/unit/add/search_faults.c
 # case: an unreadable ledger fails the search for the stored lines

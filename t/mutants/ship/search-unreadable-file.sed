@@ -1,4 +1,4 @@
-# bk-add/ship/source/discover.c
+# bk-add/bk-ship/source/discover.c
 # The search for rotated files does not move past one that it cannot read.
 # test: t/system/bk-add/files/ship-read-errors.bats
 # case: a rotated file that cannot be read is stored by a later run

@@ -1,4 +1,4 @@
-# bk-add/ship/source/dormancy.c
+# bk-add/bk-ship/source/dormancy.c
 # The reuse of a file causes a warning unless the file was dormant.
 # test: t/unit/add/histories.c
 # case: the reuse of a file is silent only if the file was known to be idle

@@ -1,4 +1,4 @@
-# bk-add/ship/source/discover.c
+# bk-add/bk-ship/source/discover.c
 # A file that is compressed before its log has a position is stored.
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a file is stored if it is compressed while its log has no position

@@ -1,4 +1,4 @@
-# bk-add/ship/source/discover.c
+# bk-add/bk-ship/source/discover.c
 # A file that is being compressed is not stored beside its original.
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator

@@ -1,4 +1,4 @@
-# bk-add/ship/source/discover.c
+# bk-add/bk-ship/source/discover.c
 # A copy of a known generation is not stored again.
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator

@@ -1,4 +1,4 @@
-# bk-add/ship/source/source_position.c
+# bk-add/bk-ship/source/source_position.c
 # A run on a copy leaves the position with the original file.
 # test: t/system/bk-add/files/ship-archives.bats
 # case: a run on a copy leaves the position with the file, which still grows

@@ -1,4 +1,4 @@
-# bk-add/ship/files/orphans.c
+# bk-add/bk-ship/files/orphans.c
 # A shipper deletes only a log that its pattern has created and written.
 # test: t/system/bk-add/files/add-lifecycle.bats
 # case: only the expired logs that the pattern created for deleted files are removed

@@ -1,4 +1,4 @@
-# bk-add/ship/source/continuity.c
+# bk-add/bk-ship/source/continuity.c
 # Rotated files that were deleted unread are reported.
 # test: t/system/bk-add/files/add-follow.bats
 # case: lines in deleted files are reported once

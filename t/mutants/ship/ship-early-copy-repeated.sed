@@ -1,4 +1,4 @@
-# bk-add/ship/source/claims.c
+# bk-add/bk-ship/source/claims.c
 # A follower leaves a compressed copy to the log that has its original.
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a follower does not repeat an archive that it sees before the original is deleted

@@ -1,4 +1,4 @@
-# bk-add/ship/files/abandoned.c
+# bk-add/bk-ship/files/abandoned.c
 # A shipper ends only a log whose lock is free.
 # test: t/unit/add/takeover.c
 # case: a shipper does not end a log whose writer has the lock

@@ -1,4 +1,4 @@
-# bk-add/ship/source/discover.c
+# bk-add/bk-ship/source/discover.c
 # A run that only finishes an archive does not store the next one at its name.
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a run that finishes an absent archive does not store the next one at that name

@@ -1,4 +1,4 @@
-# bk-add/ship/files/fileset_former.c
+# bk-add/bk-ship/files/fileset_former.c
 # A run does not finish the file of a command with other options.
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: named files do not finish the file of a command with other options

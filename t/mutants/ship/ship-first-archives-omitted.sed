@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow.c
+# bk-add/bk-ship/follow/follow.c
 # A first run lists the older files again if a rotation has shown their names.
 # test: t/system/bk-add/files/ship-archives.bats
 # case: a rotation while the first run waits for a bookie leaves no archive out

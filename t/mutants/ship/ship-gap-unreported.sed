@@ -1,4 +1,4 @@
-# bk-add/ship/source/continuity.c
+# bk-add/bk-ship/source/continuity.c
 # A possible gap after a rotation is reported unless no file can have been missed.
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator

@@ -1,4 +1,4 @@
-# bk-add/ship/source/source_position.c
+# bk-add/bk-ship/source/source_position.c
 # The horizon does not pass an unread generation.
 # test: t/unit/add/histories.c
 # case: the rules hold in the races that once broke them

@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow_read.c
+# bk-add/bk-ship/follow/follow_read.c
 # A ledger holds one contiguous range of one generation.
 # test: t/unit/add/histories.c
 # case: the rules hold while the shipper races with the rotator

@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow_choose.c
+# bk-add/bk-ship/follow/follow_choose.c
 # An unfinished last line of the live file is withheld.
 # test: t/unit/add/file_reader.c
 # case: an unfinished last line of the live file is withheld

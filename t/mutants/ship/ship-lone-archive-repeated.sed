@@ -1,4 +1,4 @@
-# bk-add/ship/source/alias.c
+# bk-add/bk-ship/source/alias.c
 # A lone archive continues the position of its file, even if that file is absent.
 # test: t/system/bk-add/files/ship-archives.bats
 # case: a lone rotated file adds only the lines that the log lacks

@@ -1,4 +1,4 @@
-# bk-add/ship/source/group.c
+# bk-add/bk-ship/source/group.c
 # A compressed file that is longer than a known generation is not a copy of it.
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a follower stores an archive that has only the time and the start of a known one

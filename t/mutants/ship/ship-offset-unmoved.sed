@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow.c
+# bk-add/bk-ship/follow/follow.c
 # The offset of a generation follows its acknowledged lines.
 # test: t/unit/add/histories.c
 # case: -F accounts for each line of a file that is renamed

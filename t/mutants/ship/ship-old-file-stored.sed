@@ -1,4 +1,4 @@
-# bk-add/ship/source/discover.c
+# bk-add/bk-ship/source/discover.c
 # A rotated file from before the horizon is not stored again.
 # test: t/unit/add/histories.c
 # case: a shipper that runs after every rotation raises no alarm

@@ -1,4 +1,4 @@
-# bk-add/ship/source/alias.c
+# bk-add/bk-ship/source/alias.c
 # An archive that is older than a file is not a copy of it.
 # test: t/system/bk-add/files/ship-archives.bats
 # case: an archive that is older than a shipped file is not a copy of its start

@@ -1,4 +1,4 @@
-# bk-add/ship/files/resume_ledgers.c
+# bk-add/bk-ship/files/resume_ledgers.c
 # A search that has met an open last ledger is repeated after the recovery.
 # test: t/unit/add/resume.c
 # case: the search is repeated if the last ledger was open

@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow_read.c
+# bk-add/bk-ship/follow/follow_read.c
 # A reader leaves a generation only once its lines are acknowledged.
 # test: t/unit/add/histories.c
 # case: a run accounts for each line of a file that is renamed

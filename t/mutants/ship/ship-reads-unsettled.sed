@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow_choose.c
+# bk-add/bk-ship/follow/follow_choose.c
 # No new generation is read until a scan is complete.
 # test: t/unit/add/file_reader.c
 # case: no new generation is read while a scan is incomplete

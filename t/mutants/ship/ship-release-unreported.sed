@@ -1,4 +1,4 @@
-# bk-add/ship/follow/follow_deleted.c
+# bk-add/bk-ship/follow/follow_deleted.c
 # The release of a deleted file with unread lines is reported.
 # test: t/unit/add/file_reader.c
 # case: the release of a deleted file with unread lines is a loss

@@ -1,4 +1,4 @@
-# bk-add/ship/source/candidates.c
+# bk-add/bk-ship/source/candidates.c
 # A scan is repeated if its directory has changed meanwhile.
 # test: t/unit/add/file_reader.c
 # case: a scan is outdated if its directory has changed

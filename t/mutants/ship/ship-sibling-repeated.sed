@@ -1,4 +1,4 @@
-# bk-add/ship/files/fileset_former.c
+# bk-add/bk-ship/files/fileset_former.c
 # A run on one archive does not store the older archives that another log has.
 # test: t/system/bk-add/files/ship-moved-files.bats
 # case: a run on one archive does not repeat the older archives of the current file

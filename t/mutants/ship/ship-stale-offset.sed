@@ -1,4 +1,4 @@
-# bk-add/ship/files/resume_impl.h
+# bk-add/bk-ship/files/resume_impl.h
 # A position is stale once its ledger has gained lines.
 # test: t/unit/add/resume.c
 # case: a position is stale once another run has stored more lines

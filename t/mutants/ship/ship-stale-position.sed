@@ -1,4 +1,4 @@
-# bk-add/ship/files/resume_describe.c
+# bk-add/bk-ship/files/resume_describe.c
 # A shipper adds no ledger after a position that it has not seen.
 # test: t/unit/add/resume.c
 # case: no ledger follows a position that appeared after the search

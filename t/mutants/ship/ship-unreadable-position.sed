@@ -1,4 +1,4 @@
-# bk-add/ship/files/resume_ledgers.c
+# bk-add/bk-ship/files/resume_ledgers.c
 # A position that cannot be decoded is not taken for an absent one.
 # test: t/unit/add/resume.c
 # case: a position of a newer format is not taken for an absent one

@@ -5,8 +5,8 @@
 #include "t/sim/histories/world.h"
 
 #include "base/os/clock.h"
-#include "bk-add/ship/follow/follow.h"
-#include "bk-add/ship/follow/stored.h"
+#include "bk-add/bk-ship/follow/follow.h"
+#include "bk-add/bk-ship/follow/stored.h"
 
 #include <assert.h>
 #include <bsd/string.h>

@@ -9,7 +9,7 @@
 #ifndef T_HISTORIES_WORLD_H
 #define T_HISTORIES_WORLD_H
 
-#include "bk-add/ship/files/fileset.h"
+#include "bk-add/bk-ship/files/fileset.h"
 
 #define DATA_MAX 5120
 #define NAME_SIZE 48

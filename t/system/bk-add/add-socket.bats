@@ -5,7 +5,7 @@
 
 load ../../lib/shell/common
 
-etc=$top/bk-add/etc
+etc=$top/bk-add/units
 
 setup() {
 	enter_own_folder

@@ -264,8 +264,8 @@ is_writing() { compgen -G "$1/data/current/*.log.new" && [ -n "$(entry_logs "$1"
 
 @test "the nightly service and crontab line recompress, with a limit" {
 	start_bookies 1
-	sed -n 's|.*/bin/\(bk-ledger compact .*\) -C .*|\1|p' "$top/bk-bookied/etc/crontab" \
-	    "$top/bk-ledger/etc/bk-compact.service" | sh -e
+	sed -n 's|.*/bin/\(bk-ledger compact .*\) -C .*|\1|p' "$top/bk-bookied/units/crontab" \
+	    "$top/bk-ledger/units/bk-compact.service" | sh -e
 	[ "$(grep -c 'compact recompress 1800000000000$' b1.log)" -eq 2 ]
 }
 

@@ -156,7 +156,7 @@ no_bookie_runs() {
 
 # bats test_tags=extra
 @test "systemd accepts the bookie's unit files" {
-	local folder=$top/bk-bookied/etc
+	local folder=$top/bk-bookied/units
 	sed "s|/usr/local/sbin|$build/bin|" "$folder/bk-bookied.service" \
 	    >bk-bookied.service
 	cp "$folder/bk-bookied.socket" .
@@ -164,7 +164,7 @@ no_bookie_runs() {
 }
 
 @test "the example inetd.conf has one wait service and the crontab two lines" {
-	local folder=$top/bk-bookied/etc
+	local folder=$top/bk-bookied/units
 	[ "$(grep -cv '^#' "$folder/inetd.conf")" -eq 1 ]
 	[ "$(awk '!/^#/ { print (NF >= 8 && $4 == "wait") }' \
 	    "$folder/inetd.conf")" -eq 1 ]

@@ -242,8 +242,8 @@ add_line() {
 @test "after a restore, idle programs exit 78, which their units restart" {
 	local name
 	end_after_restore :
-	for name in "$top"/bk-add/etc/bk-{ship@,ship-dir@,journal,listen}.service \
-	    "$top/hub-sub/etc/hub-sub@.service"; do
+	for name in "$top"/bk-add/units/bk-{ship@,ship-dir@,journal,listen}.service \
+	    "$top/hub-sub/units/hub-sub@.service"; do
 		grep -qx Restart=on-failure "$name"
 		run -1 grep -E '^(RestartPrevent|Success)ExitStatus=.*(78|CONFIG)' "$name"
 	done

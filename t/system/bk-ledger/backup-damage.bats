@@ -285,7 +285,7 @@ zero_block_at() {
 
 # bats test_tags=quick
 @test "bk-backup.service has no writable directory whose files vanish" {
-	local unit=$top/bk-ledger/etc/bk-backup.service
+	local unit=$top/bk-ledger/units/bk-backup.service
 	run -1 grep -E '^(PrivateTmp|DynamicUser|TemporaryFileSystem|ProtectHome=tmpfs)' "$unit"
 	grep -x ProtectSystem=strict "$unit"
 	grep -x ReadOnlyPaths=-/dev/shm "$unit"

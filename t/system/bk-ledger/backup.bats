@@ -288,17 +288,17 @@ discard_round() {
 	single_copy_cluster
 	bk-add -m 1 app
 	sed "s|/usr/local/bin|$build/bin|; s|/etc/bk/config|$dir/config|; s|/var/lib/bk-b|$dir/b|" \
-	    "$top/bk-ledger/etc/bk-backup.service" >bk-backup.service
-	cp "$top/bk-ledger/etc/bk-backup.timer" .
+	    "$top/bk-ledger/units/bk-backup.service" >bk-backup.service
+	cp "$top/bk-ledger/units/bk-backup.timer" .
 	verify_units ./bk-backup.service ./bk-backup.timer
 	sed -n 's/^ExecStart=//p; s/^Environment=//p' bk-backup.service >script
 	sh -e script
 	sed "1a DIR=other OPTIONS='--keep 1'" script | sed '$p' | sh -e
 	[ "$(count_files other/manifests)" -eq 1 ]
 	sed -n "s|/etc/bk/config|$dir/config|; s|/var/lib/bk-b|$dir/b|
-	    s|^#30 1 .*/bin/||p" "$top/bk-bookied/etc/crontab" | sh -e
+	    s|^#30 1 .*/bin/||p" "$top/bk-bookied/units/crontab" | sh -e
 	[ "$(count_files backup/manifests)" -eq 2 ]
-	run -1 grep '^\(Wants\|Requires\|Also\)=.*bk-backup' "$top"/*/etc/*
+	run -1 grep '^\(Wants\|Requires\|Also\)=.*bk-backup' "$top"/*/units/*
 }
 
 # bats test_tags=extra

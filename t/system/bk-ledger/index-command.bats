@@ -255,8 +255,8 @@ index_on_b2() {
 # bats test_tags=extra
 @test "the service's command and the crontab line index all logs" {
 	sed "s|/usr/local/bin|$build/bin|; s|/etc/bk/config|$dir/config|" \
-	    "$top/bk-ledger/etc/bk-index.service" >bk-index.service
-	cp "$top/bk-ledger/etc/bk-index.timer" .
+	    "$top/bk-ledger/units/bk-index.service" >bk-index.service
+	cp "$top/bk-ledger/units/bk-index.timer" .
 	verify_units ./bk-index.service ./bk-index.timer
 	padded_lines 1 1100 | bk-add app
 	sed -n 's/^ExecStart=//p' bk-index.service | sh -e

@@ -102,7 +102,7 @@ check_old_hosts() {
 	# shellcheck disable=SC2016 # for the inner shell
 	bash -c '. "$0/machines.sh"; . "$0/convert.sh"; machines=() options=("$@")
 	    ledger() { bk-ledger "$@" "${options[@]}"; }
-	    require_no_old_hosts' "$top/bk-ledger/etc" "$@"
+	    require_no_old_hosts' "$top/bk-ledger/bk-server" "$@"
 }
 
 # bats test_tags=quick

@@ -9,7 +9,7 @@ load ../../lib/shell/common
 # is_stopped CLUSTER LISTED_PORT ELECTION_PORT
 is_stopped() {
 	bash -c '. "$0"; cluster=$1 election_port=$3; is_stopped "127.0.0.1:$2"' \
-	    "$top/bk-ledger/etc/machines.sh" "$@"
+	    "$top/bk-ledger/bk-server/machines.sh" "$@"
 }
 
 @test "with gates, only a closed election port proves that ZooKeeper is stopped" {

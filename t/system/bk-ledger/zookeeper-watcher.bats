@@ -33,7 +33,7 @@ watch_lines() {
 	start server sleep 600
 	printf '%s\n' "$@" | bash -c 'say() { echo "$*"; }; . "$0"
 	    sed "s/^@/$log_mark/" | watch_output "$1"' \
-	    "$top/bk-ledger/etc/watch-zookeeper.sh" "${pid[server]}" &>watcher.log
+	    "$top/bk-ledger/bk-server/watch-zookeeper.sh" "${pid[server]}" &>watcher.log
 	stop server
 }
 

@@ -58,7 +58,7 @@ scrape() {
 evaluate() {
 	scrape after || :
 	firing=$(python3 "$top/t/lib/python/firing_alerts.py" before after "${minutes:-40}" \
-	    "$top"/*/etc/prometheus-alerts.yml) || return
+	    "$top"/*/units/prometheus-alerts.yml) || return
 	echo "firing: $firing"
 }
 
@@ -96,7 +96,7 @@ use_cluster() {
 # bats test_tags=store:local
 @test "each alert has a case in which it is silent, and one in which it fires" {
 	local verb
-	sed -n 's/.*- alert: //p' "$top"/*/etc/prometheus-alerts.yml | sort >alerts
+	sed -n 's/.*- alert: //p' "$top"/*/units/prometheus-alerts.yml | sort >alerts
 	for verb in silent fires; do
 		sed -n "s/^\t$verb //p" "$BATS_TEST_FILENAME" | xargs -n 1 | sort -u | diff alerts -
 	done
@@ -243,7 +243,7 @@ run_cron_job() {
 # bats test_tags=store:local
 @test "a metrics file that is rewritten every 20 minutes fires no alert" {
 	cat >test.yml <<-END
-	rule_files: [$top/bk-bookied/etc/prometheus-alerts.yml]
+	rule_files: [$top/bk-bookied/units/prometheus-alerts.yml]
 	tests:
 	- interval: 1m
 	  input_series:

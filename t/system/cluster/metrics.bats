@@ -197,9 +197,9 @@ generate_load() {
 # test's addresses, short intervals and alerts that fire after one second.
 start_prometheus() {
 	local file
-	for file in "$top"/*/etc/prometheus-alerts.yml; do
+	for file in "$top"/*/units/prometheus-alerts.yml; do
 		promtool check rules "$file"
-		sed 's/ for: .*/ for: 1s/; /bk_shipper/s/> 300/> 1/' "$file" >"$(basename "${file%/etc/*}").yml"
+		sed 's/ for: .*/ for: 1s/; /bk_shipper/s/> 300/> 1/' "$file" >"$(basename "${file%/units/*}").yml"
 	done
 	{
 		echo 'global: {scrape_interval: 500ms, evaluation_interval: 500ms}'
@@ -249,7 +249,7 @@ is_up() {
 	local metric=bk_cluster_last_backup_timestamp_seconds
 	# The test's clock starts at 0, so one backup is dated now and one a year ahead.
 	cat >test.yml <<-END
-		rule_files: [$top/bk-bookied/etc/prometheus-alerts.yml]
+		rule_files: [$top/bk-bookied/units/prometheus-alerts.yml]
 		tests:
 		- interval: 5m
 		  input_series:
@@ -272,7 +272,7 @@ is_up() {
 
 @test "the ZooKeeper alerts fire for a server that stays down or differs, but not for a restart" {
 	cat >test.yml <<-END
-		rule_files: [$top/bk-bookied/etc/prometheus-alerts.yml]
+		rule_files: [$top/bk-bookied/units/prometheus-alerts.yml]
 		tests:
 		- interval: 1m
 		  input_series:
@@ -303,7 +303,7 @@ is_up() {
 	stop dead KILL
 	with_clock -3d bk-ledger backup saved
 	start_prometheus
-	jq -r '.panels[].targets[].expr' "$top"/*/etc/grafana-dashboard.json |
+	jq -r '.panels[].targets[].expr' "$top"/*/units/grafana-dashboard.json |
 	    sed 's/\$__rate_interval/10s/g; s/\$instance/.+/g' >queries
 	[ "$(wc -l <queries)" -gt 30 ]
 	while read -r query; do

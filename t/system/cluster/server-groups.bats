@@ -23,9 +23,9 @@ setup() {
 	    for m in /run /var/lib /usr/local/{bin,sbin,share}; do mount -t tmpfs -o mode=755 tmpfs $m; done
 	    cp -r "$1"/{bin,lib} /run; chmod -R a+rX /run
 	    ln -s /run/bin/* /usr/local/bin; ln -s /run/bin/* /usr/local/sbin
-	    install -Dt /usr/local/share/bk/bk-ledger "$0"/bk-ledger/etc/*.sh
-	    install -Dt /usr/local/share/bk/bk-bookied "$0"/bk-bookied/etc/*.sh
-	    install "$0/bk-ledger/etc/bk-server" /usr/local/sbin
+	    install -Dt /usr/local/share/bk/bk-ledger "$0"/bk-ledger/bk-server/*.sh
+	    install -Dt /usr/local/share/bk/bk-bookied "$0"/bk-bookied/units/*.sh
+	    install "$0/bk-ledger/bk-server/bk-server" /usr/local/sbin
 	    mount --bind etc /etc
 	    echo ready; exec sleep infinity' "$top" "$build"
 	wait_until 60 grep -q ready machine.out

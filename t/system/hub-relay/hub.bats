@@ -488,7 +488,7 @@ no_hub_is_listed() {
 
 # bats test_tags=extra
 @test "the shipped systemd units and inetd.conf line are valid" {
-	local folder=$top/hub-relay/etc
+	local folder=$top/hub-relay/units
 	sed "s|/usr/local/sbin|$build/bin|" "$folder/hub-relay.service" \
 	    >hub-relay.service
 	cp "$folder/hub-relay.socket" .

@@ -34,7 +34,7 @@ new_machine() {
 		echo "r - $first_id-$((first_id + 19))"
 		printf '%s\n' 'u root 0' 'u '{bin,member,writer,stranger}' -' \
 		    'm member bk-users' 'm writer bk-writers'
-		cat "$top/bk-add/etc/sysusers.conf" ${2:+"$top/$2/etc/sysusers.conf"}
+		cat "$top/bk-add/units/sysusers.conf" ${2:+"$top/$2/units/sysusers.conf"}
 	} | systemd-sysusers --root "$dir/$1" - 2>>sysusers.out
 	first_id=$((first_id + 20))
 }

@@ -122,7 +122,7 @@ follow() {
 @test "a bookie moves to a larger disk, and its journal to a disk of its own" {
 	new_cluster
 	mkdir -p srv/larger
-	sed "s,/var/lib/,$dir/," "$top/bk-bookied/etc/config" >config
+	sed "s,/var/lib/,$dir/," "$top/bk-bookied/units/config" >config
 	stand_in_bookie_unit
 	systemctl start bk-bookied
 	bk-add -E 1 -W 1 -A 1 -m 1 app

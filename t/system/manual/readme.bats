@@ -53,7 +53,7 @@ teardown_file() {
 @test "the README names the folder of each program whose source is below another's" {
 	local main
 	(cd "$top" && printf '%s\n' bk-*/*/main.c) >mains
-	grep -x bk-add/ship/main.c mains
+	grep -x bk-add/bk-ship/main.c mains
 	while read -r main; do
 		grep -w "${main%/main.c}" "$top/README"
 	done <mains
@@ -119,7 +119,7 @@ teardown_file() {
 }
 
 @test "inetd stores the lines that arrive on a port" {
-	sed -n 's/^#127/127/p' "$top/bk-add/etc/inetd.conf" | tr '\t' ' ' | diff - <(readme_block 5)
+	sed -n 's/^#127/127/p' "$top/bk-add/units/inetd.conf" | tr '\t' ' ' | diff - <(readme_block 5)
 	inetd_stores "$(readme_block 5)" "received.$(uname -n)"
 }
 
@@ -150,7 +150,7 @@ prints_both_files() {
 	mkdir etc
 	{ readme_block 3 && readme_block 4; } | commands | grep -e '>charge' -e sub-orders |
 	    sed 's,sudo ,,; s,/etc/bk,etc,' | bash -e
-	command=$(sed -n 's,^ExecStart=/usr/local/bin/,,p' "$top/hub-sub/etc/hub-sub@.service")
+	command=$(sed -n 's,^ExecStart=/usr/local/bin/,,p' "$top/hub-sub/units/hub-sub@.service")
 	hub-sub -s orders -c 0 orders
 	printf '%s\n' garbage id | hub-pub orders
 	OPTIONS="--drain $(sed -n 's/^OPTIONS=//p' etc/sub-orders.env)" TOPICS=orders \

@@ -143,7 +143,7 @@ forwards_through_restarts() {
 # start_unit OPTIONS [PORT]: starts the command of bk-listen.service on the port $at and on
 # PORT. systemd-socket-activate takes the place of systemd.
 start_unit() {
-	local unit=$top/bk-add/etc/bk-listen
+	local unit=$top/bk-add/units/bk-listen
 	grep -x Accept=no "$unit.socket"
 	start systemd systemd-socket-activate -E XDG_STATE_HOME -E "OPTIONS=$1" \
 	    -l "$(sed -n "s/:5140$/:$at/; s/^ListenStream=//p" "$unit.socket")" \
@@ -218,8 +218,8 @@ has_pages() {
 }
 
 @test "Receive syslog: the lines that admit a network are valid in the unit" {
-	cat "$top/bk-add/etc/bk-listen.socket" <(recipe 5) >bk-listen.socket
-	sed "s,/usr/local/bin,$build/bin," "$top/bk-add/etc/bk-listen.service" >bk-listen.service
+	cat "$top/bk-add/units/bk-listen.socket" <(recipe 5) >bk-listen.socket
+	sed "s,/usr/local/bin,$build/bin," "$top/bk-add/units/bk-listen.service" >bk-listen.service
 	grep '^ListenStream=10\.' bk-listen.socket
 	verify_units ./bk-listen.socket
 }

@@ -2,7 +2,7 @@
  * archive_end.c - tests that a shipper takes an archive for complete only if it has read
  * the end of the compressed data.
  */
-#include "bk-add/ship/content/content.h"
+#include "bk-add/bk-ship/content/content.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 

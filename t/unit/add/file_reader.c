@@ -2,8 +2,8 @@
  * file_reader.c - tests which bytes of a real file the shipper's reader hands out, and which
  * generations it forgets or gives up.
  */
-#include "bk-add/ship/follow/follow_impl.h"
-#include "bk-add/ship/source/source_impl.h"
+#include "bk-add/bk-ship/follow/follow_impl.h"
+#include "bk-add/bk-ship/source/source_impl.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"
 

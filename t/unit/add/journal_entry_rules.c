@@ -3,7 +3,7 @@
  *
  * The test includes the sources, because it replaces the queries of journalctl.
  */
-#include "bk-add/journal/journal_impl.h"
+#include "bk-add/bk-journal/journal_impl.h"
 #include "t/lib/tap.h"
 
 #include <err.h>
@@ -34,8 +34,8 @@ print_past(bool (*each)(void *arg, struct bk_bytes line), void *arg)
 #define journalctl_query(c, with, more, each, arg) \
 	((void)(more), print_past(each, arg))
 
-#include "bk-add/journal/cut_streams.c"
-#include "bk-add/journal/entry_rules.c"
+#include "bk-add/bk-journal/cut_streams.c"
+#include "bk-add/bk-journal/entry_rules.c"
 
 static struct journal subject;
 

@@ -4,7 +4,7 @@
  *
  * The test includes the sources, because it calls static functions and replaces the input.
  */
-#include "bk-add/journal/journal_impl.h"
+#include "bk-add/bk-journal/journal_impl.h"
 #include "t/lib/tap.h"
 
 #include <err.h>
@@ -14,9 +14,9 @@ static struct bk_pending_items *queue;
 #define bk_ingest_pending(feed) ((void)(feed), queue)
 #define bk_timer_set(timer, delay) (void)0
 
-#include "bk-add/journal/cursor.c"
-#include "bk-add/journal/journal.c"
-#include "bk-add/journal/round.c"
+#include "bk-add/bk-journal/cursor.c"
+#include "bk-add/bk-journal/journal.c"
+#include "bk-add/bk-journal/round.c"
 
 #define BOOT "0123456789abcdef0123456789abcdef"
 #define CURSOR(n) "s=" BOOT ";i=" #n ";b=" BOOT ";m=" #n ";t=" #n ";x=" #n

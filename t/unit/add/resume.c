@@ -4,13 +4,13 @@
  *
  * The test includes the sources, because it calls static functions.
  */
-#include "bk-add/ship/files/resume.h"
+#include "bk-add/bk-ship/files/resume.h"
 
 /* The test has no file. */
 #define follow_position(f, p) (*(p) = (struct position){.n = 1})
 
-#include "bk-add/ship/files/resume_describe.c"
-#include "bk-add/ship/files/resume_ledgers.c"
+#include "bk-add/bk-ship/files/resume_describe.c"
+#include "bk-add/bk-ship/files/resume_ledgers.c"
 #include "t/lib/tap.h"
 
 #include <err.h>

@@ -4,15 +4,15 @@
  *
  * The test includes orphans.c, because it calls a static function.
  */
-#include "bk-add/ship/files/orphans.c"
+#include "bk-add/bk-ship/files/orphans.c"
 
-#include "bk-add/journal/cursor.h"
-#include "bk-add/journal/journal.h"
-#include "bk-add/journal/rewind.h"
-#include "bk-add/ship/files/resume.h"
-#include "bk-add/ship/follow/follow_impl.h"
-#include "bk-add/ship/follow/stored.h"
-#include "bk-add/ship/history/history_impl.h"
+#include "bk-add/bk-journal/cursor.h"
+#include "bk-add/bk-journal/journal.h"
+#include "bk-add/bk-journal/rewind.h"
+#include "bk-add/bk-ship/files/resume.h"
+#include "bk-add/bk-ship/follow/follow_impl.h"
+#include "bk-add/bk-ship/follow/stored.h"
+#include "bk-add/bk-ship/history/history_impl.h"
 #include "t/lib/fixtures/stored_log.h"
 #include "t/lib/tap.h"
 #include "t/lib/test_dir.h"

@@ -2,7 +2,7 @@
  * stored_lines.c - tests how bk-ship reads back the lines of a named log whose
  * ledgers are encrypted, or were deleted meanwhile.
  */
-#include "bk-add/ship/follow/stored.h"
+#include "bk-add/bk-ship/follow/stored.h"
 #include "client/name/shipper_state.h"
 #include "crypto/encrypt.h"
 #include "t/lib/fixtures/stored_log.h"

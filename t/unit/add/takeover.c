@@ -2,7 +2,7 @@
  * takeover.c - tests what a writer and a shipper do with a ledger that was left open, on a
  * simulated cluster.
  */
-#include "bk-add/ship/files/abandoned.h"
+#include "bk-add/bk-ship/files/abandoned.h"
 #include "bk-add/writer/append/read_back.h"
 #include "t/lib/fixtures/stored_log.h"
 #include "t/lib/tap.h"

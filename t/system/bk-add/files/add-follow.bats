@@ -504,7 +504,7 @@ head_hash() {
 
 # bats test_tags=extra
 @test "systemd accepts the unit" {
-	sed "s|/usr/local/bin|$build/bin|" "$top/bk-add/etc/bk-ship@.service" \
+	sed "s|/usr/local/bin|$build/bin|" "$top/bk-add/units/bk-ship@.service" \
 	    >bk-ship@app.service
 	verify_units ./bk-ship@app.service
 }

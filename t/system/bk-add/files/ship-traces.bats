@@ -79,7 +79,7 @@ is_stored() { bk-read log 2>/dev/null | cmp -s - "$file"; }
 # as_unit NAME [VARIABLE=VALUE...]: runs the command of bk-ship-dir@, or else of $template, once,
 # into the log NAME.app.log.
 as_unit() {
-	local unit=$top/bk-add/etc/${template-bk-ship-dir@}.service command settings
+	local unit=$top/bk-add/units/${template-bk-ship-dir@}.service command settings
 	command=$(sed -n '/^ExecStart=/{:a; p; /\\$/{n; ba}}' "$unit" |
 	    sed 's,^ExecStart=[^ ]*/,,; s/ -F / /')
 	read -ra settings < <(sed -n 's/^Environment=//p' "$unit" | xargs)

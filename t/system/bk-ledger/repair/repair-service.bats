@@ -194,7 +194,7 @@ write_lines() {
 
 # bats test_tags=extra
 @test "systemd accepts the unit file of the repair service" {
-	sed "s|/usr/local/bin|$build/bin|" "$top/bk-ledger/etc/bk-replicate.service" \
+	sed "s|/usr/local/bin|$build/bin|" "$top/bk-ledger/units/bk-replicate.service" \
 	    >bk-replicate.service
 	verify_units ./bk-replicate.service
 }

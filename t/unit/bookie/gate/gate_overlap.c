@@ -2,7 +2,7 @@
  * gate_overlap.c - tests the calls of a limited key that are in flight together.
  * files: in memory
  */
-#include "bk-bookied/gate/rules/rules_impl.h"
+#include "bk-bookied/bk-gate/rules/rules_impl.h"
 #include "t/lib/fixtures/local_gate.h"
 
 #include <inttypes.h>
