@@ -1,6 +1,6 @@
 /* main.c - the entry point of bk-ledger, which dispatches to a subcommand. */
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
 
 #include "base/log/log.h"
 #include "config/opt/common.h"

@@ -1,6 +1,6 @@
 /*
  * row.h - prints the rows of --inspect, as tab-separated values or as one JSON
- * object per line. Unlike the tables of bk-ledger/common/rows.h, each row has its
+ * object per line. Unlike the tables of bk-ledger/common/command/rows.h, each row has its
  * own set of fields, which may include booleans.
  */
 #ifndef BOOKIE_ROW_H

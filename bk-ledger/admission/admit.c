@@ -2,8 +2,8 @@
  * machines. */
 #include "bk-ledger/admission/admission.h"
 #include "bk-ledger/admission/owned_logs.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
 
 #include "base/log/log.h"
 #include "base/text/text.h"

@@ -1,7 +1,7 @@
 /* revoke.c - "bk-ledger revoke": revokes all keys of a machine. */
 #include "bk-ledger/admission/admission.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
 
 #include "base/log/log.h"
 #include "config/opt/common.h"

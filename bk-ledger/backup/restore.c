@@ -5,10 +5,10 @@
  * and then the logs and shards that list them. The cluster keeps its own identity.
  */
 #include "bk-ledger/backup/restore_impl.h"
-#include "bk-ledger/common/age_limits.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/command/age_limits.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/rights.h"
 
 #include "base/xalloc.h"
 #include "config/opt/common.h"

@@ -6,7 +6,7 @@
 #include "bk-ledger/backup/restore_impl.h"
 
 #include "bk-ledger/backup/ledger_file.h"
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 
 #include "base/log/log.h"
 #include "base/xalloc.h"

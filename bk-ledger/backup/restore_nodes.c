@@ -4,7 +4,7 @@
 #include "bk-ledger/admission/admission.h"
 #include "bk-ledger/backup/cluster_nodes.h"
 #include "bk-ledger/backup/server_retention.h"
-#include "bk-ledger/common/last_backup.h"
+#include "bk-ledger/common/health/last_backup.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"

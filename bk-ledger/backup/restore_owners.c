@@ -6,7 +6,7 @@
 #include "bk-ledger/backup/restore_impl.h"
 
 #include "bk-ledger/cluster/dump_input.h"
-#include "bk-ledger/common/age_limits.h"
+#include "bk-ledger/common/command/age_limits.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"

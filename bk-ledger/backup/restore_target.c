@@ -3,7 +3,7 @@
 #include "bk-ledger/backup/restore_impl.h"
 
 #include "base/xalloc.h"
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 
 #include "client/ledger/writer/id_probe.h"
 #include "meta/chain/shipper_record.h"

@@ -1,10 +1,10 @@
 /* balance.c - "bk-ledger balance": moves closed ledgers from full disks to emptier ones. */
 #include "bk-ledger/balance/report.h"
 #include "bk-ledger/balance/run.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/rights.h"
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/rights.h"
+#include "bk-ledger/common/command/rows.h"
 
 #include "config/opt/common.h"
 

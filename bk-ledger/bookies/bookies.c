@@ -1,9 +1,9 @@
 /* bookies.c - "bk-ledger bookies": lists the bookies and their status. */
 #include "bk-ledger/common/bookie/bookie_speed.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
 
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "config/opt/common.h"
 #include "format/print/bar.h"
 

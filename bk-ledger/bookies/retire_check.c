@@ -10,7 +10,7 @@
 #include "bk-ledger/common/bookie/bookie_list.h"
 #include "bk-ledger/common/bookie/ensemble_need.h"
 #include "bk-ledger/common/bookie/reply_fields.h"
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 #include "bk-ledger/ledgers/disk_usage.h"
 
 #include "client/core/lost.h"

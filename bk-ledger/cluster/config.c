@@ -3,11 +3,11 @@
  * prints each one with its effective value and the source of that value.
  */
 #include "bk-ledger/cluster/config_check.h"
-#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/command/command.h"
 
 #include "base/log/log.h"
 #include "base/xalloc.h"
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "config/keys/trust_config.h"
 #include "config/opt/common.h"
 #include "config/opt/config_table.h"

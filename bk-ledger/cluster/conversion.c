@@ -1,8 +1,8 @@
 /* conversion.c - reads and writes the records by which servers coordinate their conversion. */
 #include "bk-ledger/cluster/conversion.h"
 
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/rights.h"
 
 #include "base/log/log.h"
 #include "base/text/printable.h"

@@ -6,7 +6,7 @@
  */
 #include "bk-ledger/cluster/destroy.h"
 
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 #include "bk-ledger/ledgers/amount.h"
 
 #include "base/log/log.h"

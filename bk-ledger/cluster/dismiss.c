@@ -1,8 +1,8 @@
 /* dismiss.c - forgets the shippers that will not return, or the last backup. */
 #include "bk-ledger/cluster/dismiss.h"
 
-#include "bk-ledger/common/dead_shippers.h"
-#include "bk-ledger/common/last_backup.h"
+#include "bk-ledger/common/health/dead_shippers.h"
+#include "bk-ledger/common/health/last_backup.h"
 
 #include "base/log/log.h"
 #include "base/text/printable.h"

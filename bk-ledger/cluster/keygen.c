@@ -4,7 +4,7 @@
  * The key goes to a new file that only its owner can read, and its id is
  * printed.
  */
-#include "bk-ledger/common/command.h"
+#include "bk-ledger/common/command/command.h"
 
 #include "base/file/dir.h"
 #include "base/log/log.h"

@@ -2,8 +2,8 @@
 #include "bk-ledger/cluster/moved.h"
 
 #include "bk-ledger/cluster/moved_nodes.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/restored.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/restored.h"
 
 #include "base/log/log.h"
 #include "base/xalloc.h"

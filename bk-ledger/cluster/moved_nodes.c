@@ -1,7 +1,7 @@
 /* moved_nodes.c - copies the nodes that a dump omits, but a move to ZooKeeper must keep. */
 #include "bk-ledger/cluster/moved_nodes.h"
 
-#include "bk-ledger/common/last_backup.h"
+#include "bk-ledger/common/health/last_backup.h"
 
 #include "meta/ledger/default_retention.h"
 #include "meta/ledger/tree.h"

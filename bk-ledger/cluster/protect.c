@@ -11,9 +11,9 @@
 #include "bk-ledger/cluster/protect.h"
 
 #include "bk-ledger/cluster/dedicate.h"
-#include "bk-ledger/common/acl_walk.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/rights.h"
+#include "bk-ledger/common/health/acl_walk.h"
 
 #include "base/log/log.h"
 #include "base/xalloc.h"

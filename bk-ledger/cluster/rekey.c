@@ -10,7 +10,7 @@
 #include "bk-ledger/cluster/dedicate.h"
 #include "bk-ledger/cluster/protect.h"
 #include "bk-ledger/cluster/store_session.h"
-#include "bk-ledger/common/acl_walk.h"
+#include "bk-ledger/common/health/acl_walk.h"
 
 #include "base/log/log.h"
 #include "base/xalloc.h"

@@ -1,7 +1,7 @@
 /* servers.c - "bk-ledger cluster servers": prints the state of each gate's ZooKeeper. */
 #include "bk-ledger/cluster/servers.h"
 
-#include "bk-ledger/common/gate_probe.h"
+#include "bk-ledger/common/health/gate_probe.h"
 
 #include "base/log/log.h"
 #include "config/opt/common.h"

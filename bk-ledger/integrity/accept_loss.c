@@ -1,8 +1,8 @@
 /* accept_loss.c - closes and repairs a ledger whose entries are partly lost. */
 #include "bk-ledger/integrity/accept_loss.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/restored.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/restored.h"
 #include "bk-ledger/integrity/repair_batch.h"
 
 #include "base/log/log.h"

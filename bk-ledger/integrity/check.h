@@ -5,7 +5,7 @@
 #ifndef LEDGER_CHECK_H
 #define LEDGER_CHECK_H
 
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "bk-ledger/integrity/rate_plan.h"
 #include "connect/runtime.h"
 

@@ -5,13 +5,13 @@
  * log, they act on its last ledger. A closed ledger is left unchanged. Only
  * "recover" has --lose-entries, which accepts data loss.
  */
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/ownership.h"
-#include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/command/rights.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/named_log.h"
+#include "bk-ledger/common/ledger/ownership.h"
 #include "bk-ledger/integrity/accept_loss.h"
 #include "bk-ledger/integrity/check.h"
 

@@ -2,7 +2,7 @@
 #ifndef LEDGER_COPIES_H
 #define LEDGER_COPIES_H
 
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "bk-ledger/integrity/repair_batch.h"
 
 /*

@@ -1,9 +1,9 @@
 /* operand_ledgers.c - collects the ledger ids of the operands, and removes duplicates. */
 #include "bk-ledger/integrity/operand_ledgers.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/named_log.h"
 
 #include "base/xalloc.h"
 

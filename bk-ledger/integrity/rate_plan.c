@@ -1,8 +1,8 @@
 /* rate_plan.c - adds up planned copies, assuming that a ledger's entries are equally large. */
 #include "bk-ledger/integrity/rate_plan.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/ledger_size.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/ledger_size.h"
 
 #include "base/log/log.h"
 #include "config/opt/opt.h"

@@ -4,11 +4,11 @@
  * disables cluster-wide repair.
  */
 #include "bk-ledger/common/bookie/repair_state.h"
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/command/rights.h"
+#include "bk-ledger/common/ledger/ledger.h"
 #include "bk-ledger/integrity/check.h"
 #include "bk-ledger/integrity/copies.h"
 #include "bk-ledger/integrity/operand_ledgers.h"

@@ -1,8 +1,8 @@
 /* amount.c - adds up the ledgers, entries and bytes that a command deletes. */
 #include "bk-ledger/ledgers/amount.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/ledger_size.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/ledger_size.h"
 
 #include "base/saturate.h"
 #include "config/opt/opt.h"

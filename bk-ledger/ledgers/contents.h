@@ -5,7 +5,7 @@
 #ifndef LEDGER_CONTENTS_H
 #define LEDGER_CONTENTS_H
 
-#include "bk-ledger/common/ledger_size.h"
+#include "bk-ledger/common/ledger/ledger_size.h"
 #include "client/index/index_format.h"
 #include "client/name/named_log.h"
 #include "connect/runtime.h"

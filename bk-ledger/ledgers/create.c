@@ -2,9 +2,9 @@
  * create.c - "bk-ledger create": creates an empty ledger for bk-add and prints
  * its id, or creates a named log with its own settings.
  */
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
 #include "bk-ledger/ledgers/set.h"
 
 #include "base/log/log.h"

@@ -17,9 +17,9 @@
 #include "bk-ledger/ledgers/map.h"
 
 #include "base/xalloc.h"
-#include "bk-ledger/common/ledger_size.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/ledger/ledger_size.h"
+#include "bk-ledger/common/ledger/named_log.h"
 #include "bk-ledger/repair/check/replica_check.h"
 
 #include "client/ledger/possible_size.h"

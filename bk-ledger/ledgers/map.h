@@ -5,7 +5,7 @@
 #ifndef LEDGER_MAP_H
 #define LEDGER_MAP_H
 
-#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/command/operand.h"
 
 #include "connect/runtime.h"
 

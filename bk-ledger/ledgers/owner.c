@@ -1,10 +1,10 @@
 /* owner.c - "bk-ledger owner": prints the named log or shard using a ledger. */
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/ledger/ownership.h"
 
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "config/opt/common.h"
 
 #include <stdlib.h>

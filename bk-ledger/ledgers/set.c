@@ -7,12 +7,12 @@
  */
 #include "bk-ledger/ledgers/set.h"
 
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/rights.h"
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/command/rights.h"
+#include "bk-ledger/common/command/store_error.h"
+#include "bk-ledger/common/ledger/named_log.h"
 #include "bk-ledger/ledgers/truncate.h"
 
 #include "base/log/log.h"

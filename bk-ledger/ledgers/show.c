@@ -5,18 +5,18 @@
  * The last entry and length are shown only for a closed ledger, because only
  * the bookies know them while it is open.
  */
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/ledger_size.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
-#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/ledger_size.h"
+#include "bk-ledger/common/ledger/named_log.h"
+#include "bk-ledger/common/ledger/ownership.h"
 #include "bk-ledger/ledgers/map.h"
 
 #include "base/text/printable.h"
 #include "base/xalloc.h"
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "config/opt/common.h"
 #include "format/format.h"
 #include "format/json.h"

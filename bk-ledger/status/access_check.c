@@ -4,7 +4,7 @@
  * instead of a problem. Only a strict report lists it; otherwise it is logged.
  * On a single server, it also checks that the group bk-users can only read.
  */
-#include "bk-ledger/common/acl_walk.h"
+#include "bk-ledger/common/health/acl_walk.h"
 #include "bk-ledger/status/checks.h"
 
 #include "base/file/shared_dir.h"

@@ -6,7 +6,7 @@
  */
 #include "bk-ledger/status/checks.h"
 
-#include "bk-ledger/common/last_backup.h"
+#include "bk-ledger/common/health/last_backup.h"
 
 #include "base/os/clock.h"
 #include "format/format.h"

@@ -1,8 +1,8 @@
 /* few_copies.c - finds the logs whose old ledgers have fewer copies than new ones. */
 #include "bk-ledger/status/few_copies.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/ownership.h"
 
 #include "base/os/clock.h"
 #include "base/xalloc.h"

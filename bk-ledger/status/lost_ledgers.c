@@ -1,7 +1,7 @@
 /* lost_ledgers.c - advises giving up entries under the same conditions as "check" does. */
 #include "bk-ledger/status/lost_ledgers.h"
 
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 #include "bk-ledger/repair/check/replica_search.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #ifndef LEDGER_LOST_LEDGERS_H
 #define LEDGER_LOST_LEDGERS_H
 
-#include "bk-ledger/common/restored.h"
+#include "bk-ledger/common/ledger/restored.h"
 #include "bk-ledger/repair/check/replica_check.h"
 #include "bk-ledger/status/checks.h"
 

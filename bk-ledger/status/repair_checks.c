@@ -17,8 +17,8 @@
 
 #include "bk-ledger/common/bookie/bookie_speed.h"
 #include "bk-ledger/common/bookie/repair_state.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/readable.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/readable.h"
 #include "bk-ledger/repair/check/check_queue.h"
 #include "bk-ledger/repair/check/exposure.h"
 #include "bk-ledger/status/few_copies.h"
@@ -27,7 +27,7 @@
 
 #include "base/os/clock.h"
 #include "base/xalloc.h"
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 #include "meta/chain/index_nodes.h"
 
 #include <inttypes.h>

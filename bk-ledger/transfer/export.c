@@ -5,10 +5,10 @@
  * disturb or chase a running writer. After an error, the output lacks its last
  * record, and "bk-ledger import" refuses it.
  */
-#include "bk-ledger/common/command.h"
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/command/command.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/command/operand.h"
+#include "bk-ledger/common/ledger/named_log.h"
 #include "bk-ledger/ledgers/contents.h"
 
 #include "base/file/secret.h"

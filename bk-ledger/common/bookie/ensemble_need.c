@@ -1,10 +1,10 @@
 /* ensemble_need.c - finds the largest ensemble size that is in use. */
 #include "bk-ledger/common/bookie/ensemble_need.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/log_scan.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/log_scan.h"
 
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/store_error.h"
 #include "meta/hub/hub_tree.h"
 
 #include <bsd/string.h>

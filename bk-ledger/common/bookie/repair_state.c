@@ -3,8 +3,8 @@
 
 #include "base/os/clock.h"
 #include "base/xalloc.h"
-#include "bk-ledger/common/rows.h"
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/rows.h"
+#include "bk-ledger/common/command/store_error.h"
 #include "env/ahead.h"
 #include "format/json.h"
 #include "format/print/table.h"

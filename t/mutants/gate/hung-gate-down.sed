@@ -1,4 +1,4 @@
-# bk-ledger/common/single_server.c
+# bk-ledger/common/health/single_server.c
 # A gate that holds its lock but does not respond is down.
 # test: t/system/bk-ledger/single-server-health.bats
 # case: a hung or dead gate is down, until it is retired

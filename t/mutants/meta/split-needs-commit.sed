@@ -1,4 +1,4 @@
-# bk-ledger/common/zookeeper_split.c
+# bk-ledger/common/health/zookeeper_split.c
 # A server that cannot commit is no evidence of a split quorum.
 # test: t/unit/client/zookeeper_split.c
 # case: a healthy or electing ensemble is not split

@@ -1,4 +1,4 @@
-# bk-ledger/common/zookeeper_split.c
+# bk-ledger/common/health/zookeeper_split.c
 # A follower that the listed leader does not count is in another quorum.
 # test: t/unit/client/zookeeper_split.c
 # case: a split quorum is reported

@@ -3,7 +3,7 @@
 
 #include "bk-ledger/bookies/rename.h"
 #include "bk-ledger/bookies/retire.h"
-#include "bk-ledger/common/restored.h"
+#include "bk-ledger/common/ledger/restored.h"
 #include "bk-ledger/integrity/accept_loss.h"
 #include "t/sim/image.h"
 

@@ -1,7 +1,7 @@
 /* growth_commands.c - the commands that the operator of a growing cluster runs. */
 #include "t/sim/life/growth.h"
 
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 #include "bk-ledger/integrity/copies.h"
 
 #include <stdlib.h>

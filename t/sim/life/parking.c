@@ -1,7 +1,7 @@
 /* parking.c - the course of the runs that parking.h describes. */
 #include "t/sim/life/parking.h"
 
-#include "bk-ledger/common/restored.h"
+#include "bk-ledger/common/ledger/restored.h"
 #include "client/core/lost.h"
 #include "client/ledger/parked.h"
 #include "client/ledger/recovery/recover.h"

@@ -8,7 +8,7 @@
  *	a	the first server under another name	n	a server without a quorum
  *	-	a server that does not respond		m	a follower that refuses "mntr"
  */
-#include "bk-ledger/common/zookeeper_split.h"
+#include "bk-ledger/common/health/zookeeper_split.h"
 #include "t/lib/tap.h"
 
 #include <ctype.h>

@@ -1,9 +1,9 @@
 /* dead_shippers.c - reads the shippers' records, and compares them with their logs. */
-#include "bk-ledger/common/dead_shippers.h"
+#include "bk-ledger/common/health/dead_shippers.h"
 
 #include "base/os/clock.h"
 #include "base/xalloc.h"
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/store_error.h"
 #include "client/ledger/parked.h"
 #include "client/name/lock/writer_lock.h"
 #include "client/name/shipper_state.h"

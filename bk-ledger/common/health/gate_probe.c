@@ -1,5 +1,5 @@
 /* gate_probe.c - sends a PROBE to each gate, and collects the reports. */
-#include "bk-ledger/common/gate_probe.h"
+#include "bk-ledger/common/health/gate_probe.h"
 
 #include "base/xalloc.h"
 #include "config/keys/trust_config.h"

@@ -1,5 +1,5 @@
 /* age_limits.c - parses --age-limits, and reports a dropped limit. */
-#include "bk-ledger/common/age_limits.h"
+#include "bk-ledger/common/command/age_limits.h"
 
 #include "base/log/log.h"
 #include "config/opt/opt.h"

@@ -1,7 +1,7 @@
 /* single_server.c - probes an embedded store's gate and disk for "status" and "metrics". */
-#include "bk-ledger/common/single_server.h"
+#include "bk-ledger/common/health/single_server.h"
 
-#include "bk-ledger/common/gate_probe.h"
+#include "bk-ledger/common/health/gate_probe.h"
 
 #include "config/opt/common.h"
 #include "meta/gate/gate_presence.h"

@@ -2,7 +2,7 @@
  * rows.c - prints rows as a table, as tab-separated values, as JSON or with a
  * format string.
  */
-#include "bk-ledger/common/rows.h"
+#include "bk-ledger/common/command/rows.h"
 
 #include "base/buf.h"
 #include "base/log/log.h"

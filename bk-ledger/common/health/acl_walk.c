@@ -1,5 +1,5 @@
 /* acl_walk.c - visits the cluster's nodes breadth first, many at a time. */
-#include "bk-ledger/common/acl_walk.h"
+#include "bk-ledger/common/health/acl_walk.h"
 
 #include "base/xalloc.h"
 #include "meta/store/node.h"

@@ -1,5 +1,5 @@
 /* log_scan.c - reads the metadata of all named logs, several at a time. */
-#include "bk-ledger/common/log_scan.h"
+#include "bk-ledger/common/ledger/log_scan.h"
 
 #include "base/xalloc.h"
 #include "env/ahead.h"

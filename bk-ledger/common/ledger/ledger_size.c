@@ -2,7 +2,7 @@
  * ledger_size.c - takes the size of a ledger from its metadata, or else from its last
  * entry. An entry's header holds the length of the ledger up to that entry.
  */
-#include "bk-ledger/common/ledger_size.h"
+#include "bk-ledger/common/ledger/ledger_size.h"
 
 #include "base/log/log.h"
 #include "client/ledger/parked.h"

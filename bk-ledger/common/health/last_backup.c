@@ -1,5 +1,5 @@
 /* last_backup.c - writes, reads and deletes the records of the last backups. */
-#include "bk-ledger/common/last_backup.h"
+#include "bk-ledger/common/health/last_backup.h"
 
 #include "base/log/log.h"
 #include "base/os/clock.h"

@@ -1,5 +1,5 @@
 /* connection.c - opens and closes a subcommand's connection to the cluster. */
-#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/command/connection.h"
 
 #include "config/opt/common.h"
 #include "config/opt/opt.h"

@@ -1,7 +1,7 @@
 /* operand.c - checks, selects and confirms the operands of a subcommand. */
-#include "bk-ledger/common/operand.h"
+#include "bk-ledger/common/command/operand.h"
 
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/store_error.h"
 
 #include "base/array.h"
 #include "base/log/log.h"

@@ -1,5 +1,5 @@
 /* ledger.c - lists and reads the ledgers of a runtime's cluster. */
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 
 #include "client/name/named_log.h"
 #include "meta/ledger/all_ledgers.h"

@@ -1,8 +1,8 @@
 /* zookeeper_servers.c - probes the ZooKeeper servers for "status" and "metrics". */
-#include "bk-ledger/common/zookeeper_servers.h"
+#include "bk-ledger/common/health/zookeeper_servers.h"
 
 #include "base/xalloc.h"
-#include "bk-ledger/common/zookeeper_split.h"
+#include "bk-ledger/common/health/zookeeper_split.h"
 
 #include "config/opt/common.h"
 #include "env/fiber.h"

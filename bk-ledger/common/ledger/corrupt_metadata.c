@@ -1,9 +1,9 @@
 /* corrupt_metadata.c - detects and replaces undecodable metadata nodes. */
-#include "bk-ledger/common/corrupt_metadata.h"
+#include "bk-ledger/common/ledger/corrupt_metadata.h"
 
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/log_scan.h"
-#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/log_scan.h"
+#include "bk-ledger/common/ledger/named_log.h"
 
 #include "base/log/log.h"
 #include "base/xalloc.h"

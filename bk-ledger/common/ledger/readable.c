@@ -1,8 +1,8 @@
 /* readable.c - finds the ledgers whose entries this program may read. */
-#include "bk-ledger/common/readable.h"
+#include "bk-ledger/common/ledger/readable.h"
 
 #include "base/xalloc.h"
-#include "bk-ledger/common/ledger.h"
+#include "bk-ledger/common/ledger/ledger.h"
 #include "connect/rights.h"
 #include "meta/hub/hub_tree.h"
 #include "meta/ledger/all_ledgers.h"

@@ -1,6 +1,6 @@
 /* restored.c - adds and removes the "restored from a backup" mark in ledger
  * metadata. */
-#include "bk-ledger/common/restored.h"
+#include "bk-ledger/common/ledger/restored.h"
 
 #include "client/core/lost.h"
 #include "client/ledger/recovery/recover.h"

@@ -2,8 +2,8 @@
 #ifndef LEDGER_ZOOKEEPER_SERVERS_H
 #define LEDGER_ZOOKEEPER_SERVERS_H
 
-#include "bk-ledger/common/connection.h"
-#include "bk-ledger/common/gate_probe.h"
+#include "bk-ledger/common/command/connection.h"
+#include "bk-ledger/common/health/gate_probe.h"
 
 #include "meta/zk/zk_hosts.h"
 

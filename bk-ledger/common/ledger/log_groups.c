@@ -1,5 +1,5 @@
 /* log_groups.c - decides which summaries still describe their ledgers. */
-#include "bk-ledger/common/log_groups.h"
+#include "bk-ledger/common/ledger/log_groups.h"
 
 #include "client/ledger/possible_size.h"
 #include "client/name/retention/log_total.h"

@@ -1,8 +1,8 @@
 /* rights.c - checks the rights for a subcommand, and exits if one is missing. */
-#include "bk-ledger/common/rights.h"
+#include "bk-ledger/common/command/rights.h"
 
 #include "base/log/log.h"
-#include "bk-ledger/common/connection.h"
+#include "bk-ledger/common/command/connection.h"
 #include "connect/operand.h"
 #include "connect/overlap.h"
 #include "connect/rights.h"

@@ -1,5 +1,5 @@
 /* store_error.c - filters the errors that concern only one metadata node. */
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/store_error.h"
 
 enum bk_status
 store_error(enum bk_status status, unsigned skip)

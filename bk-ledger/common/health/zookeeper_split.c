@@ -1,5 +1,5 @@
 /* zookeeper_split.c - compares the roles of the ZooKeeper servers. */
-#include "bk-ledger/common/zookeeper_split.h"
+#include "bk-ledger/common/health/zookeeper_split.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -1,12 +1,12 @@
 /*
  * ownership.c - looks up the owners of ledgers, with caches for long listings.
  */
-#include "bk-ledger/common/ownership.h"
+#include "bk-ledger/common/ledger/ownership.h"
 
 #include "base/xalloc.h"
-#include "bk-ledger/common/ledger.h"
-#include "bk-ledger/common/named_log.h"
-#include "bk-ledger/common/store_error.h"
+#include "bk-ledger/common/command/store_error.h"
+#include "bk-ledger/common/ledger/ledger.h"
+#include "bk-ledger/common/ledger/named_log.h"
 
 #include "meta/chain/index_nodes.h"
 #include "meta/hub/hub_tree.h"

@@ -8,7 +8,7 @@
 #ifndef LEDGER_ZOOKEEPER_SPLIT_H
 #define LEDGER_ZOOKEEPER_SPLIT_H
 
-#include "bk-ledger/common/zookeeper_servers.h"
+#include "bk-ledger/common/health/zookeeper_servers.h"
 
 /* Return whether this machine is a server of bk-server. Elsewhere, the list of servers
  * may be outdated, so an unlisted leader is not a fault. */

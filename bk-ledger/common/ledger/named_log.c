@@ -1,7 +1,7 @@
 /*
  * named_log.c - reads the settings, ledgers and current writer of a named log.
  */
-#include "bk-ledger/common/named_log.h"
+#include "bk-ledger/common/ledger/named_log.h"
 
 #include "base/xalloc.h"
 #include "client/name/lock/writer_lock.h"
