@@ -27,13 +27,14 @@ powerloss = $(BUILD)/t/powerloss $(BUILD)/t/powerloss.so
 preloads = $(patsubst t/lib/%.c,$(BUILD)/t/%.so,$(wildcard t/lib/preload/*.c))
 
 # A test links only the program that it tests, without that program's main.o.
-tested_programs = bk-add bk-bookied bk-ledger hub-relay
+tested_programs = bk-add bk-bookied bk-ledger bk-read hub-relay
 program_objects = $(filter-out %/main.o,$(call object,$(call sources,$(1))))
 archives = $(BUILD)/t/lib.a $(BUILD)/t/sim.a $(1:%=$(BUILD)/%.a) $(private)
 unit_programs.add = bk-add
 unit_programs.bookie = bk-bookied
-unit_programs.client = bk-ledger
+unit_programs.client = bk-ledger bk-read
 unit_programs.hub = hub-relay
+unit_programs.meta = hub-relay
 unit_archives = $(call archives,$(unit_programs.$(word 3,$(subst /, ,$(1)))))
 # Benchmarks and fuzz targets named hub_* test the hub, export tests bk-ledger, and
 # others test the bookie.

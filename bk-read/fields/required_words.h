@@ -3,7 +3,7 @@
 #ifndef READ_REQUIRED_WORDS_H
 #define READ_REQUIRED_WORDS_H
 
-#include "client/index/index_search.h"
+#include "bk-read/index/index_search.h"
 
 #define DOTS_MAX 8
 

@@ -4,7 +4,7 @@
 
 #include "bk-read/fields/condition.h"
 #include "bk-read/fields/fields.h"
-#include "client/index/index_search.h"
+#include "bk-read/index/index_search.h"
 #include "client/ledger/reader/sieve.h"
 
 /* Only one thread at a time may use this state. */

@@ -13,8 +13,8 @@
 
 #include "bk-read/conf/options.h"
 #include "bk-read/fields/key_survey.h"
+#include "bk-read/index/index_search.h"
 #include "bk-read/run/cursor.h"
-#include "client/index/index_search.h"
 #include "connect/runtime.h"
 #include "tool/progress.h"
 

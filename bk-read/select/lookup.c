@@ -3,8 +3,8 @@
 
 #include "base/log/log.h"
 #include "base/os/clock.h"
-#include "client/index/index_builder.h"
-#include "client/index/index_search.h"
+#include "bk-read/index/index_search.h"
+#include "client/index/index_format.h"
 
 #include <unistd.h>
 

@@ -10,9 +10,9 @@
 #include "bk-read/select/scouts.h"
 
 #include "base/xalloc.h"
+#include "bk-read/index/index_search.h"
 #include "bk-read/select/selection.h"
 #include "client/core/lost.h"
-#include "client/index/index_search.h"
 #include "client/ledger/ledger_times.h"
 #include "client/ledger/reader/sieve.h"
 #include "env/ahead.h"

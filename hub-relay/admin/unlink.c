@@ -13,7 +13,7 @@
 #include "config/opt/confirm.h"
 #include "connect/rights.h"
 #include "hub-relay/admin/region_guard.h"
-#include "meta/hub/hub_peers.h"
+#include "hub-relay/core/hub_peers.h"
 #include "meta/store/node.h"
 
 #include <inttypes.h>

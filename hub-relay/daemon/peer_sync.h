@@ -9,8 +9,8 @@
 
 #include "env/fiber.h"
 #include "hub-relay/core/hub.h"
+#include "hub-relay/core/hub_peers.h"
 #include "hub-relay/core/options.h"
-#include "meta/hub/hub_peers.h"
 
 /* A stopped hub whose peers are still in use. */
 struct absent_hub {

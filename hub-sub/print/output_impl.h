@@ -17,10 +17,10 @@
 
 #include "hub-sub/conf/ack_mode.h"
 #include "hub-sub/print/ack_fd.h"
+#include "hub-sub/print/fine_timer.h"
 #include "hub-sub/print/output.h"
-#include "loop/core/fine_timer.h"
+#include "hub-sub/print/read_watch.h"
 #include "tool/async_stdout.h"
-#include "tool/read_watch.h"
 
 #include <bsd/sys/queue.h>
 

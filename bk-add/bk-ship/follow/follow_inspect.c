@@ -8,8 +8,8 @@
 #include "bk-add/bk-ship/follow/follow_impl.h"
 
 #include "base/log/log.h"
+#include "bk-add/bk-ship/content/time_unknown.h"
 #include "format/split/file_magic.h"
-#include "format/time/time_unknown.h"
 
 #include <sys/param.h>
 

@@ -119,4 +119,7 @@ int bk_index_page_encode(const uint32_t *numbers, size_t n, struct bk_buf *out);
 bool bk_index_page_vote(const struct bk_index_table *t, struct bk_bytes page,
     uint64_t hash, uint8_t *votes);
 
+/* By default, fewer unindexed bytes than this get no index of their own. */
+#define BK_INDEX_MIN_BYTES (INT64_C(64) << 10)
+
 #endif

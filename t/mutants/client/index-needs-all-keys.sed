@@ -1,4 +1,4 @@
-# lib/client/index/index_search.c
+# bk-read/index/index_search.c
 # An index that lacks a kind of key is not used.
 # test: t/unit/client/log/index_rules.c
 # case: an index that lacks a kind of key is not used

@@ -1,4 +1,4 @@
-# lib/client/index/index_search.c
+# bk-read/index/index_search.c
 # The entries after the indexed part of an open ledger are read.
 # test: t/unit/client/log/index_rules.c
 # case: the index of a parked ledger applies only to its own entries

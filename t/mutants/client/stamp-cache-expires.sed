@@ -1,4 +1,4 @@
-# lib/client/index/index_search.c
+# bk-read/index/index_search.c
 # A cached epoch is used only for a short time.
 # test: t/unit/client/log/index_rules.c
 # case: a cached epoch expires

@@ -1,4 +1,4 @@
-# lib/client/index/index_search.c
+# bk-read/index/index_search.c
 # A ledger is ruled out only if the stamp of its index is current.
 # test: t/unit/client/log/index_rules.c
 # case: a stamp is not trusted after it was voided

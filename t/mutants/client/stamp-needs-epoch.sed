@@ -1,4 +1,4 @@
-# lib/client/index/index_search.c
+# bk-read/index/index_search.c
 # A stamp is not trusted if the epoch cannot be read.
 # test: t/unit/client/log/index_rules.c
 # case: a stamp is not trusted if the epoch cannot be read

@@ -1,4 +1,4 @@
-# lib/client/index/index_plan.c
+# bk-ledger/index/index_plan.c
 # An index gets no stamp if a reader would report one of its ledgers.
 # test: t/unit/client/log/index_rules.c
 # case: a ledger whose end may be lost is not ruled out

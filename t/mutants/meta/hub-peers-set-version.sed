@@ -1,4 +1,4 @@
-# lib/meta/hub/hub_peers.c
+# hub-relay/core/hub_peers.c
 # A hub's list of peers is changed only at the version that was read.
 # test: t/unit/meta/lost_updates.c
 # case: a hub's changed list of peers is not overwritten

@@ -1,5 +1,5 @@
 /* lost_updates.c - tests that a client does not overwrite a change that it has not read. */
-#include "meta/hub/hub_peers.h"
+#include "hub-relay/core/hub_peers.h"
 #include "meta/underrep/underrep.h"
 #include "t/lib/fixtures/mem_fixture.h"
 #include "t/lib/tap.h"

@@ -1,9 +1,9 @@
 /* index_rules.c - tests the conditions under which a search lets an index skip entries. */
+#include "bk-ledger/index/index_plan.h"
+#include "bk-ledger/index/index_update.h"
+#include "bk-read/index/index_search.h"
 #include "client/core/lost.h"
-#include "client/index/index_plan.h"
-#include "client/index/index_search.h"
 #include "client/index/index_stamp.h"
-#include "client/index/index_update.h"
 #include "client/ledger/parked.h"
 #include "client/ledger/writer/writer_park.h"
 #include "meta/ledger/tree.h"

@@ -2,11 +2,11 @@
  * word_index.c - the keys and the format of word indexes, and their construction and
  * lookup in a simulated cluster. Small limits give each log many segments.
  */
+#include "bk-ledger/index/index_plan.h"
+#include "bk-ledger/index/index_sweep.h"
+#include "bk-ledger/index/index_update.h"
+#include "bk-read/index/index_search.h"
 #include "client/index/index_keys.h"
-#include "client/index/index_plan.h"
-#include "client/index/index_search.h"
-#include "client/index/index_sweep.h"
-#include "client/index/index_update.h"
 #include "client/index/word_escapes.h"
 #include "meta/ledger/all_ledgers.h"
 #include "t/lib/fixtures/meta_fault.h"

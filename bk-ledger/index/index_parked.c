@@ -1,5 +1,5 @@
 /* index_parked.c - judges the indexes of a parked ledger, and plans the next one. */
-#include "client/index/index_parked.h"
+#include "bk-ledger/index/index_parked.h"
 
 #include "base/array.h"
 #include "base/saturate.h"

@@ -1,11 +1,11 @@
 /* index_plan.c - compares the ledgers of a log with its indexes. */
-#include "client/index/index_plan.h"
+#include "bk-ledger/index/index_plan.h"
 
 #include "base/array.h"
 #include "base/saturate.h"
+#include "bk-ledger/index/index_builder.h"
+#include "bk-ledger/index/index_parked.h"
 #include "client/core/lost.h"
-#include "client/index/index_builder.h"
-#include "client/index/index_parked.h"
 #include "client/index/index_reader.h"
 #include "client/index/index_stamp.h"
 #include "crypto/encrypt.h"

@@ -4,7 +4,7 @@
  * Real-time signals are queued, so they can be counted. If that queue is full, the kernel
  * sends SIGIO instead.
  */
-#include "tool/read_watch.h"
+#include "hub-sub/print/read_watch.h"
 
 #include <fcntl.h>
 #include <signal.h>

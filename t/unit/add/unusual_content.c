@@ -1,6 +1,6 @@
 /* unusual_content.c - tests the recognition of unknown time formats, binary data and UTF-16. */
+#include "bk-add/bk-ship/content/time_unknown.h"
 #include "format/split/file_magic.h"
-#include "format/time/time_unknown.h"
 #include "t/lib/tap.h"
 
 #define ISO "2021-03-09T14:05:07Z"

@@ -1,10 +1,10 @@
 /* index_update.c - reads the pieces of a plan, and stores an index for each segment. */
-#include "client/index/index_update.h"
+#include "bk-ledger/index/index_update.h"
 
-#include "client/index/index_lock.h"
-#include "client/index/index_plan.h"
+#include "bk-ledger/index/index_lock.h"
+#include "bk-ledger/index/index_plan.h"
+#include "bk-ledger/index/index_writer.h"
 #include "client/index/index_stamp.h"
-#include "client/index/index_writer.h"
 #include "meta/ledger/tree.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * The node is created before the entries are written, so that the deletion of the log
  * finds an unfinished index too. The index takes effect when its ledger is closed.
  */
-#include "client/index/index_writer.h"
+#include "bk-ledger/index/index_writer.h"
 
 #include "crypto/encrypt.h"
 #include "env/fiber.h"

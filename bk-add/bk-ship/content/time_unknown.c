@@ -1,5 +1,5 @@
 /* time_unknown.c - searches lines for times of day that the time finder does not read. */
-#include "format/time/time_unknown.h"
+#include "bk-add/bk-ship/content/time_unknown.h"
 
 #include "base/text/prefix.h"
 #include "format/time/time_finder.h"

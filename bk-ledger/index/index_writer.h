@@ -2,7 +2,7 @@
 #ifndef BK_INDEX_WRITER_H
 #define BK_INDEX_WRITER_H
 
-#include "client/index/index_builder.h"
+#include "bk-ledger/index/index_builder.h"
 #include "client/ledger/writer/writer.h"
 #include "meta/chain/index_nodes.h"
 

@@ -1,5 +1,5 @@
 /* fine_timer.c - watches a timerfd in the event loop. */
-#include "loop/core/fine_timer.h"
+#include "hub-sub/print/fine_timer.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* hub_peers.c - stores and reads the nodes that list each hub's remote regions. */
-#include "meta/hub/hub_peers.h"
+#include "hub-relay/core/hub_peers.h"
 
 #include "meta/codec/lines.h"
 #include "meta/codec/read_back.h"

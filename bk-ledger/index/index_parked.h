@@ -8,7 +8,7 @@
 #ifndef BK_INDEX_PARKED_H
 #define BK_INDEX_PARKED_H
 
-#include "client/index/index_plan.h"
+#include "bk-ledger/index/index_plan.h"
 
 /* Set the state and `parked_bytes` of an index that has the parked mark `mark`. The table
  * is empty if it could not be read. */

@@ -18,7 +18,6 @@ struct bk_index_limits {
 	size_t max_keys;
 };
 
-#define BK_INDEX_MIN_BYTES (INT64_C(64) << 10)
 #define BK_INDEX_MIN_LEDGERS 3
 #define BK_INDEX_LIMITS \
 	((struct bk_index_limits){1 << 20, BK_INDEX_MIN_BYTES, 1 << 30, \

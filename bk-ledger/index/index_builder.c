@@ -4,7 +4,7 @@
  * A posting is the hash of a key, with the number of a block in its spare bits. The
  * postings take nearly all of the memory, so they are sorted into pages in place.
  */
-#include "client/index/index_builder.h"
+#include "bk-ledger/index/index_builder.h"
 
 #include "base/array.h"
 #include "client/index/index_keys.h"

@@ -7,7 +7,7 @@
 #ifndef BK_INDEX_UPDATE_H
 #define BK_INDEX_UPDATE_H
 
-#include "client/index/index_builder.h"
+#include "bk-ledger/index/index_builder.h"
 #include "client/ledger/reader/reader.h"
 
 /* The caller zeroes this and sets the first group. The other members may be read

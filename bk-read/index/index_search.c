@@ -4,7 +4,7 @@
  * A lookup takes three round trips, for the index's metadata, its table and its pages.
  * Each key has its own reader, so that the pages are requested together.
  */
-#include "client/index/index_search.h"
+#include "bk-read/index/index_search.h"
 
 #include "client/index/index_keys.h"
 #include "client/index/index_reader.h"

@@ -1,5 +1,5 @@
 /* index_lock.c - takes and releases the lock on a log's indexes. */
-#include "client/index/index_lock.h"
+#include "bk-ledger/index/index_lock.h"
 
 #include "client/name/named_log.h"
 #include "meta/ledger/tree.h"

@@ -3,10 +3,10 @@
  * ledgers. A log may have been deleted or truncated without its indexes, and a
  * restored dump has the ledgers but not the nodes.
  */
-#include "client/index/index_sweep.h"
+#include "bk-ledger/index/index_sweep.h"
 
+#include "bk-ledger/index/index_lock.h"
 #include "client/core/runs.h"
-#include "client/index/index_lock.h"
 #include "meta/chain/index_nodes.h"
 #include "meta/ledger/all_ledgers.h"
 #include "meta/ledger/tree.h"
