@@ -20,8 +20,8 @@
 #define TEXT_BYTES 8192
 #define GROWTH_MAX ((size_t)1 << 20) /* In postings. */
 
-struct bk_index_builder {
-	struct bk_index_limits limits;
+struct indexer_builder {
+	struct indexer_limits limits;
 	struct bk_index_table table;
 	int64_t bytes;
 	/* The size of the last block, or 0 if the next entry starts a block. */
@@ -37,10 +37,10 @@ struct bk_index_builder {
 	uint64_t seen[((size_t)1 << SEEN_BITS) + SEEN_PROBES];
 };
 
-struct bk_index_builder *
-bk_index_builder_new(const struct bk_index_limits *limits, uint64_t seed)
+struct indexer_builder *
+indexer_builder_new(const struct indexer_limits *limits, uint64_t seed)
 {
-	struct bk_index_builder *b = calloc(1, sizeof(*b));
+	struct indexer_builder *b = calloc(1, sizeof(*b));
 
 	if (b == NULL)
 		return (NULL);
@@ -51,7 +51,7 @@ bk_index_builder_new(const struct bk_index_limits *limits, uint64_t seed)
 }
 
 void
-bk_index_builder_free(struct bk_index_builder *b)
+indexer_builder_free(struct indexer_builder *b)
 {
 	if (b == NULL)
 		return;
@@ -64,7 +64,7 @@ bk_index_builder_free(struct bk_index_builder *b)
 }
 
 static int
-reserve_postings(struct bk_index_builder *b, size_t more)
+reserve_postings(struct indexer_builder *b, size_t more)
 {
 	size_t capacity = b->capacity + more + MIN(b->capacity, GROWTH_MAX);
 	uint64_t *postings;
@@ -96,7 +96,7 @@ is_new(uint64_t *seen, uint64_t posting)
 }
 
 static void
-add_postings(struct bk_index_builder *b)
+add_postings(struct indexer_builder *b)
 {
 	uint64_t seed = b->table.seed, block = b->table.nblocks - 1;
 	uint64_t *all = b->postings + b->npostings;
@@ -115,7 +115,7 @@ add_postings(struct bk_index_builder *b)
 }
 
 static int
-scan_text(struct bk_index_builder *b)
+scan_text(struct indexer_builder *b)
 {
 	uint8_t *padding = bk_buf_reserve(&b->text, BK_KEYS_PADDING);
 
@@ -134,13 +134,13 @@ scan_text(struct bk_index_builder *b)
 }
 
 int
-bk_index_builder_add(struct bk_index_builder *b,
+indexer_builder_add(struct indexer_builder *b,
     const struct bk_index_source *source, int64_t entry_id,
     struct bk_bytes payload)
 {
 	uint8_t *text = bk_buf_reserve(&b->text, payload.len + 1);
 
-	assert(!bk_index_builder_is_full(b));
+	assert(!indexer_builder_is_full(b));
 	if (text == NULL ||
 	    (b->block_bytes == 0 &&
 		bk_index_table_add(&b->table, source,
@@ -162,7 +162,7 @@ bk_index_builder_add(struct bk_index_builder *b,
 }
 
 bool
-bk_index_builder_is_full(const struct bk_index_builder *b)
+indexer_builder_is_full(const struct indexer_builder *b)
 {
 	return (b->block_bytes == 0 &&
 	    (b->bytes >= b->limits.max_bytes ||
@@ -171,7 +171,7 @@ bk_index_builder_is_full(const struct bk_index_builder *b)
 }
 
 const struct bk_index_table *
-bk_index_builder_table(const struct bk_index_builder *b)
+indexer_builder_table(const struct indexer_builder *b)
 {
 	return (&b->table);
 }
@@ -180,7 +180,7 @@ bk_index_builder_table(const struct bk_index_builder *b)
  * swap puts one posting into its page. It does not depend on the previous swap, so
  * that the cache misses overlap. */
 static void
-move_to_pages(struct bk_index_builder *b, size_t *next)
+move_to_pages(struct indexer_builder *b, size_t *next)
 {
 	for (size_t left = b->npostings; left > 0;) {
 		for (size_t page = 0; page < b->table.npages; page++) {
@@ -198,7 +198,7 @@ move_to_pages(struct bk_index_builder *b, size_t *next)
 }
 
 size_t
-bk_index_builder_finish(struct bk_index_builder *b)
+indexer_builder_finish(struct indexer_builder *b)
 {
 	size_t npages, *next;
 
@@ -237,7 +237,7 @@ sort_by_byte(const uint32_t *from, uint32_t *to, size_t n, unsigned shift)
 }
 
 static int
-encode_page(struct bk_index_builder *b, size_t page, struct bk_buf *out)
+encode_page(struct indexer_builder *b, size_t page, struct bk_buf *out)
 {
 	const uint64_t *postings = b->postings + b->page_starts[page];
 	size_t n = b->page_starts[page + 1] - b->page_starts[page];
@@ -254,7 +254,7 @@ encode_page(struct bk_index_builder *b, size_t page, struct bk_buf *out)
 }
 
 int
-bk_index_builder_entry(struct bk_index_builder *b, size_t i, struct bk_buf *out)
+indexer_builder_entry(struct indexer_builder *b, size_t i, struct bk_buf *out)
 {
 	return (i == 0 ? bk_index_table_encode(&b->table, out) :
 			 encode_page(b, i - 1, out));

@@ -31,7 +31,7 @@ examine(const struct bk_tree *tree, const char *path)
 }
 
 enum bk_status
-bk_index_lock(const struct bk_tree *tree, int64_t chain_id)
+indexer_lock(const struct bk_tree *tree, int64_t chain_id)
 {
 	char path[BK_PATH_MAX + 1], self[BK_LOCK_OWNER_SIZE];
 	struct bk_meta_op request = {.kind = BK_OP_CREATE,
@@ -50,7 +50,7 @@ bk_index_lock(const struct bk_tree *tree, int64_t chain_id)
 }
 
 void
-bk_index_unlock(const struct bk_tree *tree, int64_t chain_id)
+indexer_unlock(const struct bk_tree *tree, int64_t chain_id)
 {
 	char path[BK_PATH_MAX + 1];
 

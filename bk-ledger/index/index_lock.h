@@ -3,13 +3,13 @@
  * indexes. It only prevents wasted work: searches stay correct without it. All
  * functions block.
  */
-#ifndef BK_INDEX_LOCK_H
-#define BK_INDEX_LOCK_H
+#ifndef INDEXER_LOCK_H
+#define INDEXER_LOCK_H
 
 #include "meta/ledger/ledger_tree.h"
 
 /* Take or confirm the lock. Return BK_EHELD if a process that may be running has it. */
-enum bk_status bk_index_lock(const struct bk_tree *tree, int64_t chain_id);
-void bk_index_unlock(const struct bk_tree *tree, int64_t chain_id);
+enum bk_status indexer_lock(const struct bk_tree *tree, int64_t chain_id);
+void indexer_unlock(const struct bk_tree *tree, int64_t chain_id);
 
 #endif

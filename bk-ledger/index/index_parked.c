@@ -5,8 +5,8 @@
 #include "base/saturate.h"
 #include "client/ledger/parked.h"
 
-static const struct bk_plan_ledger *
-ledger_at(const struct bk_index_plan *plan, uint64_t position)
+static const struct plan_ledger *
+ledger_at(const struct indexer_plan *plan, uint64_t position)
 {
 	if (plan->open.is_open && plan->open.position == position)
 		return (&plan->open);
@@ -17,11 +17,11 @@ ledger_at(const struct bk_index_plan *plan, uint64_t position)
 }
 
 void
-bk_index_parked_judge(const struct bk_index_plan *plan,
+indexer_parked_judge(const struct indexer_plan *plan,
     const struct bk_index_node *node, const struct bk_index_table *table,
-    int64_t mark, struct bk_plan_index *index)
+    int64_t mark, struct plan_index *index)
 {
-	const struct bk_plan_ledger *l = ledger_at(plan, node->first.position);
+	const struct plan_ledger *l = ledger_at(plan, node->first.position);
 	const struct bk_index_source *indexed =
 	    table->nparts > 0 ? &table->parts[0].source : NULL;
 
@@ -31,22 +31,22 @@ bk_index_parked_judge(const struct bk_index_plan *plan,
 	if (l == NULL || mark != bk_index_parked_mark(plan->epoch) ||
 	    (indexed != NULL &&
 		!bk_index_source_continues(&l->source, indexed)))
-		index->state = BK_INDEX_USELESS;
+		index->state = INDEXER_USELESS;
 	else if (!l->is_open)
-		index->state = BK_INDEX_REPLACED;
+		index->state = INDEXER_REPLACED;
 }
 
 /* Return whether index `i` is a usable index of the log's open ledger. */
 static bool
-covers_open_ledger(const struct bk_index_plan *plan, size_t i)
+covers_open_ledger(const struct indexer_plan *plan, size_t i)
 {
 	return (plan->indexes[i].parked_bytes >= 0 &&
-	    plan->indexes[i].state != BK_INDEX_USELESS &&
+	    plan->indexes[i].state != INDEXER_USELESS &&
 	    plan->nodes.node[i].first.position == plan->open.position);
 }
 
 static int64_t
-estimate_bytes(const struct bk_index_plan *plan, struct bk_run entries)
+estimate_bytes(const struct indexer_plan *plan, struct bk_run entries)
 {
 	return (bk_index_source_share(&plan->open.source,
 	    entries.last - entries.first + 1));
@@ -55,17 +55,16 @@ estimate_bytes(const struct bk_index_plan *plan, struct bk_run entries)
 /* Move the start of the piece back over the segments that it absorbs. A ledger of the usual
  * size thus has one index, and a larger one is not read again each time that it grows. */
 static void
-absorb_segments(struct bk_index_plan *plan, struct bk_run *piece)
+absorb_segments(struct indexer_plan *plan, struct bk_run *piece)
 {
 	for (size_t i = plan->nodes.n; i-- > 0;) {
 		const struct bk_index_node *node = &plan->nodes.node[i];
 		int64_t bytes = estimate_bytes(plan,
 		    (struct bk_run){node->first.entry, node->last.entry});
 		bool outweighs_piece = bytes >= BK_PARKED_LARGE &&
-		    bytes / BK_INDEX_MERGE_RATIO >=
-			estimate_bytes(plan, *piece);
+		    bytes / INDEXER_MERGE_RATIO >= estimate_bytes(plan, *piece);
 		bool can_merge = plan->indexes[i].is_verified &&
-		    bytes < BK_INDEX_FINAL_BYTES && !outweighs_piece;
+		    bytes < INDEXER_FINAL_BYTES && !outweighs_piece;
 
 		if (!covers_open_ledger(plan, i))
 			continue;
@@ -74,19 +73,19 @@ absorb_segments(struct bk_index_plan *plan, struct bk_run *piece)
 				return;
 			piece->first = node->first.entry;
 		}
-		plan->indexes[i].state = BK_INDEX_REPLACED;
+		plan->indexes[i].state = INDEXER_REPLACED;
 	}
 }
 
 /* Move the start of the piece past the kept indexes, and return the bytes that remain. */
 static int64_t
-skip_indexed(const struct bk_index_plan *plan, struct bk_run *piece)
+skip_indexed(const struct indexer_plan *plan, struct bk_run *piece)
 {
 	int64_t indexed_bytes = 0;
 
 	for (size_t i = 0; i < plan->nodes.n; i++) {
 		if (covers_open_ledger(plan, i) &&
-		    plan->indexes[i].state == BK_INDEX_KEPT &&
+		    plan->indexes[i].state == INDEXER_KEPT &&
 		    plan->nodes.node[i].first.entry == piece->first) {
 			piece->first = plan->nodes.node[i].last.entry + 1;
 			indexed_bytes = plan->indexes[i].parked_bytes;
@@ -96,23 +95,23 @@ skip_indexed(const struct bk_index_plan *plan, struct bk_run *piece)
 }
 
 static enum bk_status
-add_piece(struct bk_index_plan *plan, struct bk_run piece)
+add_piece(struct indexer_plan *plan, struct bk_run piece)
 {
 	if (BK_ARRAY_GROW(plan->pieces, plan->npieces) != 0)
 		return (BK_ENOMEM);
 	absorb_segments(plan, &piece);
 	plan->pieces[plan->npieces++] =
-	    (struct bk_plan_piece){&plan->open, piece, true};
+	    (struct plan_piece){&plan->open, piece, true};
 	bk_add_saturated(&plan->bytes, estimate_bytes(plan, piece));
 	plan->has_work = true;
 	return (BK_OK);
 }
 
 enum bk_status
-bk_index_parked_plan(struct bk_index_plan *plan, bool has_keyring,
+indexer_parked_plan(struct indexer_plan *plan, bool has_keyring,
     int64_t min_bytes)
 {
-	const struct bk_plan_ledger *l = &plan->open;
+	const struct plan_ledger *l = &plan->open;
 	struct bk_run piece = {0, l->source.last_entry};
 	bool is_parked = l->is_open && piece.last != BK_INDEX_UNKNOWN;
 	int64_t bytes;

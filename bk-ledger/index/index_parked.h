@@ -5,19 +5,19 @@
  * ledger grows. Such an index covers nothing else and gets no stamp. An ordinary index
  * replaces it after the ledger has been closed.
  */
-#ifndef BK_INDEX_PARKED_H
-#define BK_INDEX_PARKED_H
+#ifndef INDEXER_PARKED_H
+#define INDEXER_PARKED_H
 
 #include "bk-ledger/index/index_plan.h"
 
 /* Set the state and `parked_bytes` of an index that has the parked mark `mark`. The table
  * is empty if it could not be read. */
-void bk_index_parked_judge(const struct bk_index_plan *plan,
+void indexer_parked_judge(const struct indexer_plan *plan,
     const struct bk_index_node *node, const struct bk_index_table *table,
-    int64_t mark, struct bk_plan_index *index);
+    int64_t mark, struct plan_index *index);
 /* Add a piece for the parked ledger, if it has `min_bytes` without an index. The rest of
  * the plan must be complete. */
-enum bk_status bk_index_parked_plan(struct bk_index_plan *plan,
-    bool has_keyring, int64_t min_bytes);
+enum bk_status indexer_parked_plan(struct indexer_plan *plan, bool has_keyring,
+    int64_t min_bytes);
 
 #endif

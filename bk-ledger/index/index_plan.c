@@ -17,7 +17,7 @@
 #define WIDTH 16 /* The number of indexes that are examined at once. */
 /* The weight of a segment estimates the work of reading it: its bytes, and LEDGER_WEIGHT
  * for each ledger. */
-#define LEDGER_WEIGHT (BK_INDEX_FINAL_BYTES / BK_INDEX_BLOCKS_MAX)
+#define LEDGER_WEIGHT (INDEXER_FINAL_BYTES / BK_INDEX_BLOCKS_MAX)
 
 /* What was read of an index. */
 struct stored_index {
@@ -34,7 +34,7 @@ struct planner {
 	struct bk_client *client;
 	struct bk_keyring *keyring;
 	int64_t min_bytes;
-	struct bk_index_plan *plan;
+	struct indexer_plan *plan;
 	struct stored_index *stored; /* One for each node. */
 	/* All ledgers of the log, and the number of those that have been noted. */
 	int64_t *ids;
@@ -58,8 +58,8 @@ static enum bk_status
 note_ledger(void *arg, struct bk_visit *v)
 {
 	struct planner *p = arg;
-	struct bk_index_plan *plan = p->plan;
-	struct bk_plan_ledger l = {.position = p->positions[p->nnoted++]};
+	struct indexer_plan *plan = p->plan;
+	struct plan_ledger l = {.position = p->positions[p->nnoted++]};
 	struct bk_bytes password = {v->meta.password, v->meta.password_len};
 
 	if ((v->status != BK_OK || !is_regular(&v->meta)) &&
@@ -126,7 +126,7 @@ static enum bk_status
 note_segment(struct planner *p, const struct bk_index_node *node,
     const struct bk_index_table *t)
 {
-	struct bk_index_plan *plan = p->plan;
+	struct indexer_plan *plan = p->plan;
 	enum bk_status status = BK_OK;
 	size_t part = 0;
 	bool has_first = false;
@@ -149,10 +149,10 @@ note_segment(struct planner *p, const struct bk_index_node *node,
 		if (t->parts[part].source.ledger_id != p->ids[i])
 			continue;
 		if (has_first) {
-			struct bk_plan_ledger *l =
+			struct plan_ledger *l =
 			    &plan->ledgers[plan->nledgers++];
 
-			*l = (struct bk_plan_ledger){p->positions[i],
+			*l = (struct plan_ledger){p->positions[i],
 			    t->parts[part].source,
 			    .is_encrypted = l[-1].is_encrypted};
 		} else {
@@ -166,7 +166,7 @@ note_segment(struct planner *p, const struct bk_index_node *node,
 static enum bk_status
 note_ledgers(struct planner *p)
 {
-	struct bk_index_plan *plan = p->plan;
+	struct indexer_plan *plan = p->plan;
 	enum bk_status status = BK_OK;
 
 	p->nnoted = plan->nledgers = plan->irregular.set.n = 0;
@@ -180,7 +180,7 @@ note_ledgers(struct planner *p)
 
 /* Return whether the table describes the ledgers that the segment has now. */
 static bool
-is_current(const struct bk_index_plan *plan, const struct bk_index_node *node,
+is_current(const struct indexer_plan *plan, const struct bk_index_node *node,
     const struct bk_index_table *table)
 {
 	bool has_ledger = false;
@@ -199,7 +199,7 @@ is_current(const struct bk_index_plan *plan, const struct bk_index_node *node,
 }
 
 int64_t
-bk_index_plan_stamp(const struct bk_index_plan *plan,
+indexer_plan_stamp(const struct indexer_plan *plan,
     const struct bk_index_node *node, const struct bk_index_table *table)
 {
 	for (size_t i = 0; i < plan->irregular.set.n; i++)
@@ -268,7 +268,7 @@ read_index(void *arg, size_t i)
 static enum bk_status
 read_indexes(struct planner *p)
 {
-	struct bk_index_plan *plan = p->plan;
+	struct indexer_plan *plan = p->plan;
 	enum bk_status status =
 	    bk_index_nodes_list(p->client->tree, plan->chain.id, &plan->nodes);
 
@@ -282,47 +282,46 @@ read_indexes(struct planner *p)
 	    bk_fiber_each(p->client->env, plan->nodes.n, WIDTH, read_index, p));
 }
 
-static struct bk_plan_index
-judge_index(const struct bk_index_plan *plan, const struct bk_index_node *node,
+static struct plan_index
+judge_index(const struct indexer_plan *plan, const struct bk_index_node *node,
     const struct stored_index *stored)
 {
-	struct bk_plan_index index = {.state = BK_INDEX_KEPT,
-	    .parked_bytes = -1};
+	struct plan_index index = {.state = INDEXER_KEPT, .parked_bytes = -1};
 	enum bk_status status = stored->status;
 
 	if (stored->is_parked)
-		bk_index_parked_judge(plan, node, &stored->table,
+		indexer_parked_judge(plan, node, &stored->table,
 		    stored->parked_mark, &index);
 	else if (stored->table.npages > 0 &&
 	    !is_current(plan, node, &stored->table))
 		status = BK_EBADMETA;
-	if (index.state == BK_INDEX_USELESS)
+	if (index.state == INDEXER_USELESS)
 		return (index);
 	if (status == BK_OK) {
 		index.is_verified = true;
 		if (!stored->has_all_keys)
-			index.state = BK_INDEX_REPLACED;
+			index.state = INDEXER_REPLACED;
 		if (stored->is_parked)
 			return (index);
-		index.stamp = bk_index_plan_stamp(plan, node, &stored->table);
+		index.stamp = indexer_plan_stamp(plan, node, &stored->table);
 		index.needs_stamp = index.stamp != stored->stamp ||
 		    (index.stamp != BK_INDEX_NO_STAMP && !stored->is_trusted);
 	} else if (status == BK_EBADMETA || status == BK_ESEAL ||
 	    bk_status_is_absent(status) || bk_lost_is_damage(status)) {
-		index.state = BK_INDEX_USELESS;
+		index.state = INDEXER_USELESS;
 	} else if (status == BK_EUNREACHABLE || status == BK_ETIMEOUT) {
-		index.state = BK_INDEX_REPLACED;
+		index.state = INDEXER_REPLACED;
 	}
 	return (index);
 }
 
 static bool
-overlaps_any(const struct bk_index_plan *plan,
-    const struct bk_index_node *segment, enum bk_index_state state)
+overlaps_any(const struct indexer_plan *plan,
+    const struct bk_index_node *segment, enum indexer_state state)
 {
 	for (size_t i = 0; i < plan->nodes.n; i++)
 		if (plan->indexes[i].state == state &&
-		    bk_index_nodes_overlap(&plan->nodes.node[i], segment))
+		    indexer_nodes_overlap(&plan->nodes.node[i], segment))
 			return (true);
 	return (false);
 }
@@ -330,7 +329,7 @@ overlaps_any(const struct bk_index_plan *plan,
 static void
 judge_indexes(struct planner *p)
 {
-	struct bk_index_plan *plan = p->plan;
+	struct indexer_plan *plan = p->plan;
 	const struct bk_index_node *previous = NULL;
 
 	plan->has_work = plan->needs_stamps = plan->needs_key = false;
@@ -340,16 +339,16 @@ judge_indexes(struct planner *p)
 		plan->indexes[i] = judge_index(plan, node, &p->stored[i]);
 		if (previous != NULL &&
 		    bk_index_bound_compare(node->first, previous->last) <= 0)
-			plan->indexes[i].state = BK_INDEX_USELESS;
-		if (plan->indexes[i].state == BK_INDEX_KEPT)
+			plan->indexes[i].state = INDEXER_USELESS;
+		if (plan->indexes[i].state == INDEXER_KEPT)
 			previous = node;
 	}
 	for (size_t i = 0; i < plan->nodes.n; i++) {
 		/* A killed update may have left an index beside its replacement. */
-		if (plan->indexes[i].state == BK_INDEX_REPLACED &&
-		    overlaps_any(plan, &plan->nodes.node[i], BK_INDEX_KEPT))
-			plan->indexes[i].state = BK_INDEX_USELESS;
-		plan->has_work |= plan->indexes[i].state == BK_INDEX_USELESS;
+		if (plan->indexes[i].state == INDEXER_REPLACED &&
+		    overlaps_any(plan, &plan->nodes.node[i], INDEXER_KEPT))
+			plan->indexes[i].state = INDEXER_USELESS;
+		plan->has_work |= plan->indexes[i].state == INDEXER_USELESS;
 		plan->needs_stamps |= plan->indexes[i].needs_stamp;
 	}
 }
@@ -357,15 +356,15 @@ judge_indexes(struct planner *p)
 static bool
 replaces_index(const struct planner *p)
 {
-	const struct bk_index_plan *plan = p->plan;
-	const struct bk_plan_piece *first = &plan->pieces[p->run_start];
-	const struct bk_plan_piece *last = &plan->pieces[plan->npieces - 1];
+	const struct indexer_plan *plan = p->plan;
+	const struct plan_piece *first = &plan->pieces[p->run_start];
+	const struct plan_piece *last = &plan->pieces[plan->npieces - 1];
 	const struct bk_index_node run = {
 	    .first = {first->ledger->position, first->entries.first},
 	    .last = {last->ledger->position, last->entries.last},
 	};
 
-	return (overlaps_any(plan, &run, BK_INDEX_REPLACED));
+	return (overlaps_any(plan, &run, INDEXER_REPLACED));
 }
 
 /* A small run waits for more ledgers, unless it is the rest of a partly indexed ledger,
@@ -373,12 +372,12 @@ replaces_index(const struct planner *p)
 static void
 end_run(struct planner *p, bool precedes_index)
 {
-	struct bk_index_plan *plan = p->plan;
+	struct indexer_plan *plan = p->plan;
 
 	if (plan->npieces == p->run_start)
 		return;
 	if (p->run_bytes >= p->min_bytes || precedes_index ||
-	    plan->npieces - p->run_start >= BK_INDEX_MIN_LEDGERS ||
+	    plan->npieces - p->run_start >= INDEXER_MIN_LEDGERS ||
 	    plan->pieces[p->run_start].entries.first > 0 || replaces_index(p)) {
 		plan->pieces[plan->npieces - 1].ends_run = true;
 		bk_add_saturated(&plan->bytes, p->run_bytes);
@@ -398,7 +397,7 @@ next_index(struct planner *p, struct bk_index_bound at)
 	const struct bk_index_nodes *nodes = &p->plan->nodes;
 
 	for (; p->next_node < nodes->n; p->next_node++)
-		if (p->plan->indexes[p->next_node].state == BK_INDEX_KEPT &&
+		if (p->plan->indexes[p->next_node].state == INDEXER_KEPT &&
 		    bk_index_bound_compare(nodes->node[p->next_node].last,
 			at) >= 0)
 			return (&nodes->node[p->next_node]);
@@ -406,11 +405,11 @@ next_index(struct planner *p, struct bk_index_bound at)
 }
 
 static enum bk_status
-add_pieces(struct planner *p, const struct bk_plan_ledger *l)
+add_pieces(struct planner *p, const struct plan_ledger *l)
 {
 	struct bk_index_bound at = {l->position, 0},
 			      end = {l->position, l->source.last_entry};
-	struct bk_index_plan *plan = p->plan;
+	struct indexer_plan *plan = p->plan;
 
 	for (int64_t last; at.entry <= end.entry; at.entry = last + 1) {
 		const struct bk_index_node *node = next_index(p, at);
@@ -429,7 +428,7 @@ add_pieces(struct planner *p, const struct bk_plan_ledger *l)
 		if (BK_ARRAY_GROW(plan->pieces, plan->npieces) != 0)
 			return (BK_ENOMEM);
 		plan->pieces[plan->npieces++] =
-		    (struct bk_plan_piece){l, {at.entry, last}, false};
+		    (struct plan_piece){l, {at.entry, last}, false};
 		bk_add_saturated(&p->run_bytes,
 		    bk_index_source_share(&l->source, last - at.entry + 1));
 	}
@@ -444,7 +443,7 @@ find_pieces(struct planner *p)
 	p->next_node = p->run_start = p->plan->npieces = 0;
 	p->plan->bytes = p->plan->waiting_bytes = 0;
 	for (size_t i = 0; i < p->plan->nledgers && status == BK_OK; i++) {
-		const struct bk_plan_ledger *l = &p->plan->ledgers[i];
+		const struct plan_ledger *l = &p->plan->ledgers[i];
 
 		if (l->differs)
 			end_run(p, false);
@@ -460,13 +459,13 @@ find_pieces(struct planner *p)
 /* Return the weight of the log from `from` to its end, or -1 if these entries cannot
  * share an index. */
 static int64_t
-weight_from(const struct bk_index_plan *plan, struct bk_index_bound from)
+weight_from(const struct indexer_plan *plan, struct bk_index_bound from)
 {
 	int64_t weight = 0;
 
 	for (size_t i = plan->nledgers;
 	     i-- > 0 && plan->ledgers[i].position >= from.position;) {
-		const struct bk_plan_ledger *l = &plan->ledgers[i];
+		const struct plan_ledger *l = &plan->ledgers[i];
 		int64_t first = l->position == from.position ? from.entry : 0;
 
 		if (i + 1 < plan->nledgers && l[1].differs)
@@ -480,12 +479,12 @@ weight_from(const struct bk_index_plan *plan, struct bk_index_bound from)
 }
 
 /* The run at the end of the log absorbs each preceding segment that has less than
- * BK_INDEX_MERGE_RATIO times its weight. The number of small segments, and how often an entry
+ * INDEXER_MERGE_RATIO times its weight. The number of small segments, and how often an entry
  * is read, therefore grow only with the logarithm of the log's size. */
 static void
-choose_merges(struct bk_index_plan *plan)
+choose_merges(struct indexer_plan *plan)
 {
-	const struct bk_plan_piece *last = &plan->pieces[plan->npieces - 1];
+	const struct plan_piece *last = &plan->pieces[plan->npieces - 1];
 	struct bk_index_bound end = {last->ledger->position,
 	    last->entries.last};
 
@@ -494,7 +493,7 @@ choose_merges(struct bk_index_plan *plan)
 		struct bk_index_bound after = {node->last.position + 1, 0};
 		int64_t run, own;
 
-		if (plan->indexes[i].state != BK_INDEX_KEPT ||
+		if (plan->indexes[i].state != INDEXER_KEPT ||
 		    plan->indexes[i].parked_bytes >= 0)
 			continue;
 		if (!plan->indexes[i].is_verified ||
@@ -502,10 +501,10 @@ choose_merges(struct bk_index_plan *plan)
 			return;
 		run = weight_from(plan, after);
 		own = weight_from(plan, node->first) - run;
-		if (own <= 0 || own >= BK_INDEX_FINAL_BYTES ||
-		    own / BK_INDEX_MERGE_RATIO >= run)
+		if (own <= 0 || own >= INDEXER_FINAL_BYTES ||
+		    own / INDEXER_MERGE_RATIO >= run)
 			return;
-		plan->indexes[i].state = BK_INDEX_REPLACED;
+		plan->indexes[i].state = INDEXER_REPLACED;
 	}
 }
 
@@ -517,9 +516,9 @@ withdraw_trust(struct planner *p)
 	bool has_withdrawn = false;
 
 	for (size_t i = 0; i < p->plan->nodes.n; i++) {
-		const struct bk_plan_index *index = &p->plan->indexes[i];
+		const struct plan_index *index = &p->plan->indexes[i];
 
-		if (index->state != BK_INDEX_KEPT || index->needs_stamp) {
+		if (index->state != INDEXER_KEPT || index->needs_stamp) {
 			has_withdrawn |= p->stored[i].is_trusted;
 			p->stored[i].is_trusted = false;
 		}
@@ -544,13 +543,12 @@ find_work(struct planner *p)
 	} while (status == BK_OK && withdraw_trust(p));
 	if (status != BK_OK)
 		return (status);
-	return (
-	    bk_index_parked_plan(p->plan, p->keyring != NULL, p->min_bytes));
+	return (indexer_parked_plan(p->plan, p->keyring != NULL, p->min_bytes));
 }
 
 enum bk_status
-bk_index_plan_make(struct bk_client *c, const char *name,
-    struct bk_keyring *keyring, int64_t min_bytes, struct bk_index_plan *plan)
+indexer_plan_make(struct bk_client *c, const char *name,
+    struct bk_keyring *keyring, int64_t min_bytes, struct indexer_plan *plan)
 {
 	struct planner p = {.client = c,
 	    .keyring = keyring,
@@ -559,7 +557,7 @@ bk_index_plan_make(struct bk_client *c, const char *name,
 	struct bk_named_log_reader *log;
 	enum bk_status status = bk_named_log_reader_open(c, name, &log);
 
-	*plan = (struct bk_index_plan){0};
+	*plan = (struct indexer_plan){0};
 	if (status != BK_OK)
 		return (status);
 	plan->chain = *bk_named_log_reader_chain(log);
@@ -579,7 +577,7 @@ bk_index_plan_make(struct bk_client *c, const char *name,
 }
 
 void
-bk_index_plan_fini(struct bk_index_plan *plan)
+indexer_plan_fini(struct indexer_plan *plan)
 {
 	bk_runs_fini(&plan->irregular);
 	bk_runs_fini(&plan->corrupt);
@@ -587,5 +585,5 @@ bk_index_plan_fini(struct bk_index_plan *plan)
 	free(plan->nodes.node);
 	free(plan->indexes);
 	free(plan->pieces);
-	*plan = (struct bk_index_plan){0};
+	*plan = (struct indexer_plan){0};
 }

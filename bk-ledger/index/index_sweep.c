@@ -208,15 +208,15 @@ sweep_ledger(void *arg, struct bk_visit *v)
 	    (v->meta.state == BK_LEDGER_CLOSED &&
 		bk_runs_contain(&s->listed, v->id)))
 		return (BK_OK);
-	if ((status = bk_index_lock(s->tree, chain_id)) != BK_OK)
+	if ((status = indexer_lock(s->tree, chain_id)) != BK_OK)
 		return (status == BK_EHELD ? BK_OK : status);
 	status = remove_unless_complete(s->tree, chain_id, v->id);
-	bk_index_unlock(s->tree, chain_id);
+	indexer_unlock(s->tree, chain_id);
 	return (status);
 }
 
 enum bk_status
-bk_index_sweep(const struct bk_tree *tree)
+indexer_sweep(const struct bk_tree *tree)
 {
 	struct sweep s = {.tree = tree};
 	enum bk_status status = bk_all_ledgers(tree, &s.ids, &s.n);

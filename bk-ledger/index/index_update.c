@@ -13,13 +13,13 @@
 #define PARKED_BLOCK_DIVISOR 4
 
 struct job {
-	struct bk_index_update *update;
-	struct bk_index_plan plan;
+	struct indexer_update *update;
+	struct indexer_plan plan;
 	/* The ledger that is being read. */
-	const struct bk_plan_ledger *ledger;
+	const struct plan_ledger *ledger;
 	int64_t next; /* Its next entry. */
 	/* The unfinished segment, if `builder` is not NULL, and its last ledger. */
-	struct bk_index_builder *builder;
+	struct indexer_builder *builder;
 	struct bk_index_node node;
 	struct bk_ledger_meta model;
 	bool is_out_of_memory;
@@ -28,16 +28,16 @@ struct job {
 
 /* Delete the indexes in `state`, but only those that overlap `within` unless it is NULL. */
 static enum bk_status
-remove_indexes(const struct job *j, enum bk_index_state state,
+remove_indexes(const struct job *j, enum indexer_state state,
     const struct bk_index_node *within)
 {
-	const struct bk_index_plan *plan = &j->plan;
+	const struct indexer_plan *plan = &j->plan;
 	enum bk_status status = BK_OK;
 
 	for (size_t i = 0; i < plan->nodes.n && status == BK_OK; i++)
 		if (plan->indexes[i].state == state &&
 		    (within == NULL ||
-			bk_index_nodes_overlap(&plan->nodes.node[i], within)))
+			indexer_nodes_overlap(&plan->nodes.node[i], within)))
 			status = bk_index_remove(j->update->client->tree,
 			    plan->chain.id, &plan->nodes.node[i]);
 	return (status);
@@ -66,23 +66,23 @@ remove_if_expired(const struct job *j)
 static enum bk_status
 end_segment(struct job *j)
 {
-	const struct bk_index_update *u = j->update;
-	const struct bk_index_target target = {u->client, u->name,
+	const struct indexer_update *u = j->update;
+	const struct indexer_target target = {u->client, u->name,
 	    &j->plan.chain, &j->model, u->keyring,
 	    j->ledger->is_open ? bk_index_parked_mark(j->plan.epoch) : -1};
 	enum bk_status status;
 
 	if (j->builder == NULL)
 		return (BK_OK);
-	if ((status = bk_index_lock(u->client->tree, j->plan.chain.id)) ==
+	if ((status = indexer_lock(u->client->tree, j->plan.chain.id)) ==
 		BK_OK &&
-	    (status = bk_index_write(&target, j->builder, &j->node)) == BK_OK &&
+	    (status = indexer_write(&target, j->builder, &j->node)) == BK_OK &&
 	    (status = bk_index_stamp_set(u->client->tree, j->node.ledger_id,
-		 bk_index_plan_stamp(&j->plan, &j->node,
-		     bk_index_builder_table(j->builder)),
+		 indexer_plan_stamp(&j->plan, &j->node,
+		     indexer_builder_table(j->builder)),
 		 j->plan.time_ms)) == BK_OK)
-		status = remove_indexes(j, BK_INDEX_REPLACED, &j->node);
-	bk_index_builder_free(j->builder);
+		status = remove_indexes(j, INDEXER_REPLACED, &j->node);
+	indexer_builder_free(j->builder);
 	j->builder = NULL;
 	/* With BK_ENOLEDGER, the index was deleted while it was being written. */
 	return (status == BK_OK || status == BK_ENOLEDGER ?
@@ -94,28 +94,28 @@ static bool
 got_entry(void *arg, const struct bk_read_entry *e)
 {
 	struct job *j = arg;
-	struct bk_index_update *u = j->update;
+	struct indexer_update *u = j->update;
 	uint64_t seed;
 
 	j->node.last =
 	    (struct bk_index_bound){j->ledger->position, e->entry_id};
 	if (j->builder == NULL) {
-		struct bk_index_limits limits = u->limits;
+		struct indexer_limits limits = u->limits;
 
 		if (j->ledger->is_open)
 			limits.block_bytes /= PARKED_BLOCK_DIVISOR;
 		u->client->env->ops->random(u->client->env, &seed,
 		    sizeof(seed));
-		j->builder = bk_index_builder_new(&limits, seed);
+		j->builder = indexer_builder_new(&limits, seed);
 		j->node.first = j->node.last;
 	}
 	j->is_out_of_memory = j->builder == NULL ||
-	    bk_index_builder_add(j->builder, &j->ledger->source, e->entry_id,
+	    indexer_builder_add(j->builder, &j->ledger->source, e->entry_id,
 		e->payload) != 0;
 	j->next = e->entry_id + 1;
 	u->entries++;
 	u->bytes += (int64_t)e->payload.len;
-	return (!j->is_out_of_memory && !bk_index_builder_is_full(j->builder));
+	return (!j->is_out_of_memory && !indexer_builder_is_full(j->builder));
 }
 
 /* Read up to the entry `last`, or until the segment is full. */
@@ -148,7 +148,7 @@ read_entries(struct job *j, int64_t last)
 static void
 note_unreadable(struct job *j, int64_t ledger_id, enum bk_status why)
 {
-	struct bk_index_update *u = j->update;
+	struct indexer_update *u = j->update;
 
 	if (why != BK_ENOKEY && u->on_unreadable != NULL)
 		u->on_unreadable(u, ledger_id, why);
@@ -185,7 +185,7 @@ skip_ledger(struct job *j, enum bk_status why)
 }
 
 static enum bk_status
-index_piece(struct job *j, const struct bk_plan_piece *piece)
+index_piece(struct job *j, const struct plan_piece *piece)
 {
 	enum bk_status status = BK_OK;
 
@@ -194,7 +194,7 @@ index_piece(struct job *j, const struct bk_plan_piece *piece)
 	while (status == BK_OK && j->next <= piece->entries.last) {
 		if ((status = read_entries(j, piece->entries.last)) != BK_OK)
 			return (skip_ledger(j, status));
-		if (piece->ends_run || bk_index_builder_is_full(j->builder))
+		if (piece->ends_run || indexer_builder_is_full(j->builder))
 			status = end_segment(j);
 	}
 	return (status);
@@ -203,11 +203,11 @@ index_piece(struct job *j, const struct bk_plan_piece *piece)
 static enum bk_status
 make_plan(struct job *j)
 {
-	struct bk_index_update *u = j->update;
+	struct indexer_update *u = j->update;
 	enum bk_status status;
 
-	bk_index_plan_fini(&j->plan);
-	status = bk_index_plan_make(u->client, u->name, u->keyring,
+	indexer_plan_fini(&j->plan);
+	status = indexer_plan_make(u->client, u->name, u->keyring,
 	    u->limits.min_bytes, &j->plan);
 	u->planned_bytes = j->plan.bytes;
 	u->waiting_bytes = j->plan.waiting_bytes;
@@ -237,13 +237,13 @@ lock_and_build(struct job *j)
 {
 	const struct bk_tree *tree = j->update->client->tree;
 	int64_t chain_id = j->plan.chain.id;
-	enum bk_status status = bk_index_lock(tree, chain_id);
+	enum bk_status status = indexer_lock(tree, chain_id);
 
 	if (status != BK_OK)
 		return (status);
 	if ((status = confirm_plan(j)) == BK_OK)
 		status = j->plan.chain.id == chain_id ?
-		    remove_indexes(j, BK_INDEX_USELESS, NULL) :
+		    remove_indexes(j, INDEXER_USELESS, NULL) :
 		    BK_ENONAME;
 	for (size_t i = 0; i < j->plan.nodes.n && status == BK_OK; i++)
 		if (j->plan.indexes[i].needs_stamp)
@@ -252,12 +252,12 @@ lock_and_build(struct job *j)
 			    j->plan.indexes[i].stamp, j->plan.time_ms);
 	for (size_t i = 0; i < j->plan.npieces && status == BK_OK; i++)
 		status = index_piece(j, &j->plan.pieces[i]);
-	bk_index_unlock(tree, chain_id);
+	indexer_unlock(tree, chain_id);
 	return (status);
 }
 
 enum bk_status
-bk_index_update(struct bk_index_update *u)
+indexer_update(struct indexer_update *u)
 {
 	struct job j = {.update = u};
 	enum bk_status status;
@@ -273,8 +273,8 @@ bk_index_update(struct bk_index_update *u)
 		u->unreadable = -1;
 	else if ((status = j.read_error) == BK_OK && j.plan.needs_key)
 		status = BK_ESEALED;
-	bk_index_builder_free(j.builder);
+	indexer_builder_free(j.builder);
 	bk_ledger_meta_fini(&j.model);
-	bk_index_plan_fini(&j.plan);
+	indexer_plan_fini(&j.plan);
 	return (status);
 }

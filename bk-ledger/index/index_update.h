@@ -4,25 +4,25 @@
  * An update can be killed at any moment. It then loses at most the work on one
  * segment. It changes neither the log's ledgers nor its chain.
  */
-#ifndef BK_INDEX_UPDATE_H
-#define BK_INDEX_UPDATE_H
+#ifndef INDEXER_UPDATE_H
+#define INDEXER_UPDATE_H
 
 #include "bk-ledger/index/index_builder.h"
 #include "client/ledger/reader/reader.h"
 
 /* The caller zeroes this and sets the first group. The other members may be read
  * during the update. */
-struct bk_index_update {
+struct indexer_update {
 	struct bk_client *client;
 	const char *name;
 	struct bk_keyring *keyring; /* For encrypted ledgers; may be NULL. */
-	struct bk_index_limits limits;
+	struct indexer_limits limits;
 	/* Called for each ledger that cannot be read, unless only its key is missing. It may
 	 * be NULL. */
-	void (*on_unreadable)(const struct bk_index_update *u,
-	    int64_t ledger_id, enum bk_status why);
+	void (*on_unreadable)(const struct indexer_update *u, int64_t ledger_id,
+	    enum bk_status why);
 
-	int64_t planned_bytes, waiting_bytes; /* See struct bk_index_plan. */
+	int64_t planned_bytes, waiting_bytes; /* See struct indexer_plan. */
 	int64_t entries, bytes;               /* What has been read. */
 	/* The ledger that the returned error refers to, or -1. */
 	int64_t unreadable;
@@ -37,6 +37,6 @@ struct bk_index_update {
  * - BK_EHELD: another process is changing the log's indexes.
  * - BK_ESEALED, BK_ENOKEY: the key of some ledgers is missing.
  */
-enum bk_status bk_index_update(struct bk_index_update *u);
+enum bk_status indexer_update(struct indexer_update *u);
 
 #endif

@@ -43,7 +43,7 @@ on_failed(void *arg, enum bk_status status)
 }
 
 static enum bk_status
-create_ledger(const struct bk_index_target *t, struct writing *w)
+create_ledger(const struct indexer_target *t, struct writing *w)
 {
 	static const struct bk_writer_events events = {.acked = on_acked,
 	    .writable = on_writable,
@@ -107,13 +107,13 @@ add_entry(struct writing *w, struct bk_bytes entry)
 }
 
 static enum bk_status
-add_entries(struct writing *w, struct bk_index_builder *builder, size_t n)
+add_entries(struct writing *w, struct indexer_builder *builder, size_t n)
 {
 	enum bk_status status = BK_OK;
 	struct bk_buf entry = {0};
 
 	for (size_t i = 0; i < n && status == BK_OK; i++) {
-		status = bk_index_builder_entry(builder, i, &entry) == 0 ?
+		status = indexer_builder_entry(builder, i, &entry) == 0 ?
 		    add_entry(w, bk_buf_content(&entry)) :
 		    BK_ENOMEM;
 		bk_buf_consume(&entry, bk_buf_len(&entry));
@@ -123,12 +123,12 @@ add_entries(struct writing *w, struct bk_index_builder *builder, size_t n)
 }
 
 enum bk_status
-bk_index_write(const struct bk_index_target *target,
-    struct bk_index_builder *builder, struct bk_index_node *node)
+indexer_write(const struct indexer_target *target,
+    struct indexer_builder *builder, struct bk_index_node *node)
 {
 	const struct bk_tree *tree = target->client->tree;
 	struct writing w = {.env = target->client->env};
-	size_t n = bk_index_builder_finish(builder);
+	size_t n = indexer_builder_finish(builder);
 	enum bk_status status = n > 0 ? create_ledger(target, &w) : BK_ENOMEM;
 
 	if (status != BK_OK)
@@ -139,7 +139,7 @@ bk_index_write(const struct bk_index_target *target,
 	    (status = add_entries(&w, builder, n)) == BK_OK)
 		status = bk_writer_finish(w.writer);
 	bk_writer_free(w.writer);
-	/* If this fails too, bk_index_sweep() deletes the ledger later. */
+	/* If this fails too, indexer_sweep() deletes the ledger later. */
 	if (status != BK_OK)
 		(void)bk_index_remove(tree, target->chain->id, node);
 	return (status);

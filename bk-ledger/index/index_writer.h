@@ -1,12 +1,12 @@
 /* index_writer.h - stores the index of a segment as a ledger, and registers it. */
-#ifndef BK_INDEX_WRITER_H
-#define BK_INDEX_WRITER_H
+#ifndef INDEXER_WRITER_H
+#define INDEXER_WRITER_H
 
 #include "bk-ledger/index/index_builder.h"
 #include "client/ledger/writer/writer.h"
 #include "meta/chain/index_nodes.h"
 
-struct bk_index_target {
+struct indexer_target {
 	struct bk_client *client;
 	const char *name;
 	const struct bk_chain *chain;
@@ -20,7 +20,7 @@ struct bk_index_target {
 /* Finish the builder and store its entries, blocking. The caller sets the bounds of
  * `node`, and gets the id of the new ledger there. After a failure, that ledger is
  * deleted if possible. */
-enum bk_status bk_index_write(const struct bk_index_target *target,
-    struct bk_index_builder *builder, struct bk_index_node *node);
+enum bk_status indexer_write(const struct indexer_target *target,
+    struct indexer_builder *builder, struct bk_index_node *node);
 
 #endif

@@ -176,8 +176,7 @@ required_words_are_hidden(const struct required_words *w,
 }
 
 void
-required_words_narrow(const struct required_words *w,
-    struct bk_index_query *query)
+required_words_narrow(const struct required_words *w, struct index_query *query)
 {
 	/* CRI marks a cut line with P. Docker has no mark, but has the key "stream". */
 	static const char *const cut_lines[] = {"stdout stderr", "p stream",

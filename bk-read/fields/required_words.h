@@ -37,6 +37,6 @@ bool required_words_are_hidden(const struct required_words *w,
     struct bk_bytes payload, bool is_suspect);
 /* Adds the words to an index query. */
 void required_words_narrow(const struct required_words *w,
-    struct bk_index_query *query);
+    struct index_query *query);
 
 #endif

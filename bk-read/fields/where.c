@@ -195,7 +195,7 @@ where_explain(struct where *w, struct bk_bytes payload)
 }
 
 void
-where_narrow(const struct where *w, struct bk_index_query *query)
+where_narrow(const struct where *w, struct index_query *query)
 {
 	required_words_narrow(&w->words, query);
 }

@@ -27,7 +27,7 @@ const char *where_explain(struct where *w, struct bk_bytes payload);
 /* Returns whether an index can rule out entries for these conditions. */
 bool where_uses_index(const struct where *w);
 /* Adds to an index query what every match contains. */
-void where_narrow(const struct where *w, struct bk_index_query *query);
+void where_narrow(const struct where *w, struct index_query *query);
 
 /* For an entry whose result is BK_MATCH_NOTED, counts what could not be judged. With `warns`,
  * reports the first case of each kind at once. */

@@ -47,8 +47,8 @@ struct alternative {
 	size_t nkeys;
 };
 
-struct bk_index_search {
-	struct bk_index_query query;
+struct index_search {
+	struct index_query query;
 	struct alternative *alternatives;
 	size_t nalternatives;
 	/* The number of texts of `exempt`, which follow those in `alternatives`. */
@@ -131,8 +131,8 @@ choose_keys(struct alternative *s, const struct bk_bytes *texts, size_t ntexts)
 }
 
 static int
-add_demand(struct bk_index_search *s, uint8_t demand,
-    const struct bk_bytes *texts, size_t ntexts, bool any)
+add_demand(struct index_search *s, uint8_t demand, const struct bk_bytes *texts,
+    size_t ntexts, bool any)
 {
 	size_t first = s->nalternatives, most = s->most_keys;
 
@@ -157,15 +157,15 @@ add_demand(struct bk_index_search *s, uint8_t demand,
 
 /* The number of lookups in one index. All texts of `exempt` count as one. */
 static size_t
-count_lookups(const struct bk_index_search *s)
+count_lookups(const struct index_search *s)
 {
 	return (s->nalternatives + (s->nexempt > 0));
 }
 
 static int
-choose_alternatives(struct bk_index_search *s)
+choose_alternatives(struct index_search *s)
 {
-	const struct bk_index_query *q = &s->query;
+	const struct index_query *q = &s->query;
 	size_t ntexts = q->any && q->ntexts > ALTERNATIVES_MAX ? 0 : q->ntexts;
 	size_t nexempt = 0, n;
 
@@ -193,7 +193,7 @@ choose_alternatives(struct bk_index_search *s)
 }
 
 static bool
-may_match(const struct bk_index_search *s, const struct segment *segment,
+may_match(const struct index_search *s, const struct segment *segment,
     size_t block)
 {
 	return (segment->demands_met[block] == s->demands);
@@ -201,11 +201,11 @@ may_match(const struct bk_index_search *s, const struct segment *segment,
 
 /* Read the list of indexes, and the epoch unless it is cached, in one round trip. */
 static void
-read_store(struct bk_index_search *s)
+read_store(struct index_search *s)
 {
-	const struct bk_index_query *q = &s->query;
+	const struct index_query *q = &s->query;
 	const struct bk_tree *tree = q->client->tree;
-	struct bk_epoch_cache epoch = {.time = bk_now(q->client->env)};
+	struct epoch_cache epoch = {.time = bk_now(q->client->env)};
 	bool is_cached = q->epoch_cache != NULL && q->epoch_cache->is_valid &&
 	    bk_ahead_is_recent(q->client->env, q->epoch_cache->time);
 	struct bk_node_call *call = NULL;
@@ -234,7 +234,7 @@ read_store(struct bk_index_search *s)
 static void
 list_indexes(void *arg)
 {
-	struct bk_index_search *s = arg;
+	struct index_search *s = arg;
 
 	read_store(s);
 	if ((s->segments = calloc(s->nodes.n + 1, sizeof(*s->segments))) ==
@@ -243,10 +243,10 @@ list_indexes(void *arg)
 	bk_event_signal(&s->listed);
 }
 
-struct bk_index_search *
-bk_index_search_new(const struct bk_index_query *query)
+struct index_search *
+index_search_new(const struct index_query *query)
 {
-	struct bk_index_search *s = calloc(1, sizeof(*s));
+	struct index_search *s = calloc(1, sizeof(*s));
 
 	if (s == NULL)
 		return (NULL);
@@ -257,12 +257,12 @@ bk_index_search_new(const struct bk_index_query *query)
 		bk_fiber_run(query->client->env, &s->lister, list_indexes, s) ==
 		    BK_OK))
 		return (s);
-	bk_index_search_free(s);
+	index_search_free(s);
 	return (NULL);
 }
 
 void
-bk_index_search_free(struct bk_index_search *s)
+index_search_free(struct index_search *s)
 {
 	if (s == NULL)
 		return;
@@ -281,13 +281,13 @@ bk_index_search_free(struct bk_index_search *s)
 }
 
 bool
-bk_index_search_has_keys(const struct bk_index_search *s)
+index_search_has_keys(const struct index_search *s)
 {
 	return (s->most_keys > 0);
 }
 
 int64_t
-bk_index_search_unindexed(const struct bk_index_search *s)
+index_search_unindexed(const struct index_search *s)
 {
 	return (s->unindexed);
 }
@@ -295,8 +295,8 @@ bk_index_search_unindexed(const struct bk_index_search *s)
 /* Like bk_fiber_each(), but without a fiber for a single item, because a new stack costs as
  * much as the lookup in a small index. */
 static enum bk_status
-run_each(const struct bk_index_search *s, size_t n, size_t width,
-    bk_each_fn *fn, void *arg)
+run_each(const struct index_search *s, size_t n, size_t width, bk_each_fn *fn,
+    void *arg)
 {
 	return (n == 1 ?
 		fn(arg, 0) :
@@ -304,7 +304,7 @@ run_each(const struct bk_index_search *s, size_t n, size_t width,
 }
 
 struct lookup {
-	const struct bk_index_search *search;
+	const struct index_search *search;
 	struct segment *segment;
 	int64_t ledger_id;
 	struct bk_reader *reader;
@@ -319,8 +319,8 @@ struct alternative_lookup {
 static enum bk_status
 open_index(struct lookup *l)
 {
-	const struct bk_index_search *s = l->search;
-	const struct bk_index_query *q = &s->query;
+	const struct index_search *s = l->search;
+	const struct index_query *q = &s->query;
 	struct segment *segment = l->segment;
 	const struct bk_ledger_meta *m;
 	enum bk_status status = bk_index_open(q->client, q->chain_id,
@@ -348,7 +348,7 @@ read_key(void *arg, size_t key)
 {
 	const struct alternative_lookup *a = arg;
 	const struct lookup *l = a->lookup;
-	const struct bk_index_query *q = &l->search->query;
+	const struct index_query *q = &l->search->query;
 	const struct bk_index_table *t = &l->segment->table;
 	/* The first key of the query uses the reader that has read the table. */
 	bool is_first = key == 0 && a->keys == l->search->alternatives[0].keys;
@@ -371,7 +371,7 @@ read_key(void *arg, size_t key)
 static enum bk_status
 read_exempt(const struct lookup *l)
 {
-	const struct bk_index_search *s = l->search;
+	const struct index_search *s = l->search;
 	size_t nblocks = l->segment->table.nblocks, left = nblocks;
 	uint8_t *votes = malloc(2 * nblocks), *is_exempt;
 	enum bk_status status = BK_OK;
@@ -430,7 +430,7 @@ read_lookup(void *arg, size_t i)
 static enum bk_status
 find_blocks(struct lookup *l)
 {
-	const struct bk_index_search *s = l->search;
+	const struct index_search *s = l->search;
 	const struct bk_index_table *t = &l->segment->table;
 
 	if (s->nalternatives <=
@@ -444,7 +444,7 @@ find_blocks(struct lookup *l)
 static enum bk_status
 look_up(void *arg, size_t i)
 {
-	const struct bk_index_search *s = arg;
+	const struct index_search *s = arg;
 	struct segment *segment = &s->segments[s->group_start + i];
 	struct lookup l = {s, segment,
 	    s->nodes.node[s->group_start + i].ledger_id, NULL};
@@ -462,7 +462,7 @@ look_up(void *arg, size_t i)
 
 /* Look up segment `i` together with its neighbours. */
 static enum bk_status
-look_up_group(struct bk_index_search *s, size_t i)
+look_up_group(struct index_search *s, size_t i)
 {
 	size_t start = i, end = i + 1;
 
@@ -486,7 +486,7 @@ struct verdict {
 };
 
 static enum bk_status
-apply_segment(const struct bk_index_search *s, const struct segment *segment,
+apply_segment(const struct index_search *s, const struct segment *segment,
     struct verdict *v)
 {
 	const struct bk_index_table *t = &segment->table;
@@ -509,7 +509,7 @@ apply_segment(const struct bk_index_search *s, const struct segment *segment,
 }
 
 static enum bk_status
-await_list(struct bk_index_search *s)
+await_list(struct index_search *s)
 {
 	return (s->lister != NULL ?
 		bk_event_wait(s->query.client->env, &s->listed, BK_FOREVER) :
@@ -517,19 +517,19 @@ await_list(struct bk_index_search *s)
 }
 
 size_t
-bk_index_search_count(struct bk_index_search *s)
+index_search_count(struct index_search *s)
 {
 	return (await_list(s) == BK_OK ? s->nodes.n : 0);
 }
 
 size_t
-bk_index_search_readers(struct bk_index_search *s)
+index_search_readers(struct index_search *s)
 {
-	return (bk_index_search_count(s) * s->width * s->most_keys);
+	return (index_search_count(s) * s->width * s->most_keys);
 }
 
 static enum bk_status
-consult_indexes(struct bk_index_search *s, uint64_t position, struct verdict *v)
+consult_indexes(struct index_search *s, uint64_t position, struct verdict *v)
 {
 	enum bk_status status = await_list(s);
 
@@ -548,9 +548,8 @@ consult_indexes(struct bk_index_search *s, uint64_t position, struct verdict *v)
 }
 
 enum bk_status
-bk_index_search_ledger(struct bk_index_search *s,
-    struct bk_named_log_ledger ledger, const struct bk_ledger_meta *meta,
-    struct bk_runs *candidates)
+index_search_ledger(struct index_search *s, struct bk_named_log_ledger ledger,
+    const struct bk_ledger_meta *meta, struct bk_runs *candidates)
 {
 	bool is_encrypted =
 	    bk_ledger_meta_custom(meta, BK_ENCRYPT_MARK) != NULL;
@@ -588,7 +587,7 @@ compare_id(const void *key, const void *part)
 /* Advance *next over the ledger's entries that cannot match. Return whether that has
  * reached the ledger's end. */
 static bool
-skip_entries(const struct bk_index_search *s, const struct segment *segment,
+skip_entries(const struct index_search *s, const struct segment *segment,
     int64_t ledger_id, int64_t *next)
 {
 	const struct bk_index_table *t = &segment->table;
@@ -608,10 +607,10 @@ skip_entries(const struct bk_index_search *s, const struct segment *segment,
 }
 
 bool
-bk_index_search_rules_out(struct bk_index_search *s,
+index_search_rules_out(struct index_search *s,
     struct bk_named_log_ledger ledger)
 {
-	size_t n = bk_index_search_count(s);
+	size_t n = index_search_count(s);
 	int64_t next = 0;
 
 	for (size_t i = 0;

@@ -5,28 +5,28 @@
  * An index is only a hint. All entries without a usable index are candidates, and
  * the caller must check every candidate.
  */
-#ifndef BK_INDEX_SEARCH_H
-#define BK_INDEX_SEARCH_H
+#ifndef INDEX_SEARCH_H
+#define INDEX_SEARCH_H
 
 #include "client/core/runs.h"
 #include "client/name/named_log.h"
 
-struct bk_index_search;
+struct index_search;
 
 /* The part of the epoch (see index_stamp.h) that all logs have in common. The searches that
  * share a cache trust it for as long as other metadata that was read ahead. */
-struct bk_epoch_cache {
+struct epoch_cache {
 	bool is_valid;
 	int64_t time; /* The value of bk_now() before the request. */
 	struct bk_node_stat forced;
 };
 
 /* Everything that the members point to must outlive the search. */
-struct bk_index_query {
+struct index_query {
 	struct bk_client *client;
 	int64_t chain_id;
-	struct bk_node_stat name_stat; /* See bk_named_log_reader_stat(). */
-	struct bk_epoch_cache *epoch_cache; /* It may be NULL. */
+	struct bk_node_stat name_stat;   /* See bk_named_log_reader_stat(). */
+	struct epoch_cache *epoch_cache; /* It may be NULL. */
 	const struct bk_password *password; /* See bk_reader_open(). */
 	struct bk_keyring *keyring;         /* The decryption keys, or NULL. */
 	/* An entry matches if it contains each text between word boundaries, or with `any`
@@ -44,12 +44,12 @@ struct bk_index_query {
 
 /* Begin to list the log's indexes, without blocking. Return NULL if memory runs
  * out. */
-struct bk_index_search *bk_index_search_new(const struct bk_index_query *query);
+struct index_search *index_search_new(const struct index_query *query);
 /* No call on the search may be in progress. Accepts NULL. */
-void bk_index_search_free(struct bk_index_search *s);
+void index_search_free(struct index_search *s);
 
 /* Return whether every match has a word by which an index can skip other entries. */
-bool bk_index_search_has_keys(const struct bk_index_search *s);
+bool index_search_has_keys(const struct index_search *s);
 
 /*
  * Replace `candidates` with the entries of `ledger` that must be read. `meta` is the
@@ -60,21 +60,21 @@ bool bk_index_search_has_keys(const struct bk_index_search *s);
  * ledgers at once. Only one call may be in progress. It fails only with BK_ENOMEM
  * or an error of bk_fiber_check().
  */
-enum bk_status bk_index_search_ledger(struct bk_index_search *s,
+enum bk_status index_search_ledger(struct index_search *s,
     struct bk_named_log_ledger ledger, const struct bk_ledger_meta *meta,
     struct bk_runs *candidates);
 
 /* Return the number of the log's indexes, blocking. */
-size_t bk_index_search_count(struct bk_index_search *s);
+size_t index_search_count(struct index_search *s);
 /* Return how many readers would run at once to consult all of them. This blocks too. */
-size_t bk_index_search_readers(struct bk_index_search *s);
+size_t index_search_readers(struct index_search *s);
 /* Return whether stamped indexes show that the ledger has no match and nothing to report,
- * so that it need not be opened. The call blocks like bk_index_search_ledger(). */
-bool bk_index_search_rules_out(struct bk_index_search *s,
+ * so that it need not be opened. The call blocks like index_search_ledger(). */
+bool index_search_rules_out(struct index_search *s,
     struct bk_named_log_ledger ledger);
 
-/* Return the bytes of the closed and parked ledgers for which bk_index_search_ledger() has
+/* Return the bytes of the closed and parked ledgers for which index_search_ledger() has
  * found no usable index. */
-int64_t bk_index_search_unindexed(const struct bk_index_search *s);
+int64_t index_search_unindexed(const struct index_search *s);
 
 #endif

@@ -43,7 +43,7 @@ struct run {
 	/* The scouts of all sources, and their entries; see scouts.c. */
 	size_t nscouts;
 	int64_t scouted;
-	struct bk_epoch_cache epoch_cache; /* It is not used with -f or -F. */
+	struct epoch_cache epoch_cache; /* It is not used with -f or -F. */
 	size_t early_readers; /* They read indexes of logs before their turn. */
 	struct cursor_file cursors;
 	STAILQ_HEAD(, source) sources;

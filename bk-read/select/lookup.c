@@ -14,20 +14,20 @@ static enum bk_status
 look_up(void *index, struct bk_named_log_ledger ledger,
     const struct bk_ledger_meta *meta, struct bk_runs *candidates)
 {
-	return (bk_index_search_ledger(index, ledger, meta, candidates));
+	return (index_search_ledger(index, ledger, meta, candidates));
 }
 
 static bool
 rules_out(void *index, struct bk_named_log_ledger ledger)
 {
-	return (bk_index_search_rules_out(index, ledger));
+	return (index_search_rules_out(index, ledger));
 }
 
 void
 lookup_begin(struct selection *s, struct bk_log_ranges *p)
 {
 	const struct bk_walk *w = s->walk;
-	struct bk_index_query query = {.client = w->client,
+	struct index_query query = {.client = w->client,
 	    .epoch_cache = s->o->follow ? NULL : &s->run->epoch_cache,
 	    .password = w->password,
 	    .keyring = w->keyring};
@@ -44,8 +44,8 @@ lookup_begin(struct selection *s, struct bk_log_ranges *p)
 	if (s->o->where != NULL)
 		where_narrow(s->o->where, &query);
 	if (s->index == NULL && query.ntexts + query.nalso > 0)
-		s->index = bk_index_search_new(&query);
-	if (s->index != NULL && !bk_index_search_has_keys(s->index))
+		s->index = index_search_new(&query);
+	if (s->index != NULL && !index_search_has_keys(s->index))
 		lookup_end(s);
 	p->look_up = s->index != NULL ? look_up : NULL;
 	/* --range and --cursor depend on the number of entries in each ledger. */
@@ -65,7 +65,7 @@ lookup_advise(struct selection *s)
 
 	if (s->index == NULL || s->o->follow || s->run->suggested_index ||
 	    bk_clock_now() - s->run->search_began < SLOW_SEARCH ||
-	    bk_index_search_unindexed(s->index) < BK_INDEX_MIN_BYTES ||
+	    index_search_unindexed(s->index) < BK_INDEX_MIN_BYTES ||
 	    !isatty(STDERR_FILENO))
 		return;
 	s->run->suggested_index = true;
@@ -82,6 +82,6 @@ lookup_advise(struct selection *s)
 void
 lookup_end(struct selection *s)
 {
-	bk_index_search_free(s->index);
+	index_search_free(s->index);
 	s->index = NULL;
 }

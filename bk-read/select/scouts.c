@@ -48,7 +48,7 @@ may_scout(const struct selection *s)
 
 	return (has_idle_threads && reads_to_the_end && start_is_known &&
 	    !o->follow && o->bookie == NULL && o->keyring == NULL &&
-	    (s->index == NULL || bk_index_search_count(s->index) == 0));
+	    (s->index == NULL || index_search_count(s->index) == 0));
 }
 
 static struct scout *

@@ -30,7 +30,7 @@ struct selection {
 	bool interrupted;
 	struct cursor
 	    resumed_at; /* The position in the cursor file, if one applied. */
-	struct bk_index_search *index; /* See lookup.h; may be NULL. */
+	struct index_search *index; /* See lookup.h; may be NULL. */
 	struct scouts scouts;
 	/* If this source is a part of a log, its ledgers; see parts.h. */
 	struct bk_log_ranges part;

@@ -52,18 +52,17 @@ check_stopped(struct bk_runtime *s, const struct bk_hub_info *h,
 /* Read the stored options into `list`, which the caller must free. Return EX_OK if
  * some hubs name the region, and all of them are stopped. */
 static int
-read_link(struct bk_runtime *s, const char *region,
-    struct bk_hub_peers_list *list)
+read_link(struct bk_runtime *s, const char *region, struct peer_node_list *list)
 {
 	enum bk_status listed;
 	bool is_linked = false;
 	int status;
 
-	bk_hub_peers_list_fini(list);
-	if ((listed = bk_hub_peers_read(&s->tree, BK_NO_WATCH, list)) != BK_OK)
+	peer_node_list_fini(list);
+	if ((listed = peer_node_read(&s->tree, BK_NO_WATCH, list)) != BK_OK)
 		return (bk_runtime_fail(listed, "cannot read the hubs' peers"));
 	for (size_t i = 0; i < list->n; i++) {
-		if (!bk_hub_peers_has(&list->of[i], region))
+		if (!peer_node_has(&list->of[i], region))
 			continue;
 		if ((status = check_stopped(s, &list->of[i].hub, region)) !=
 		    EX_OK)
@@ -87,7 +86,7 @@ check_region(struct bk_runtime *s, const struct options *o)
 
 static int
 end_link(struct bk_runtime *s, const struct options *o,
-    struct bk_hub_peers_list *list)
+    struct peer_node_list *list)
 {
 	enum bk_status dropped = BK_OK;
 	int status = bk_require_log(s, BK_INTENT_MANAGE, NULL);
@@ -101,9 +100,9 @@ end_link(struct bk_runtime *s, const struct options *o,
 	if (!o->yes && (status = read_link(s, o->unlink, list)) != EX_OK)
 		return (status);
 	for (size_t i = 0; dropped == BK_OK && i < list->n; i++)
-		if (bk_hub_peers_has(&list->of[i], o->unlink))
-			dropped = bk_hub_peers_drop(&s->tree, &list->of[i],
-			    o->unlink);
+		if (peer_node_has(&list->of[i], o->unlink))
+			dropped =
+			    peer_node_drop(&s->tree, &list->of[i], o->unlink);
 	if (dropped != BK_OK)
 		return (bk_runtime_fail(dropped, "cannot unlink region %s",
 		    o->unlink));
@@ -115,7 +114,7 @@ unlink_command(const struct options *o)
 {
 	struct bk_runtime_config config = {.cluster = bk_common.cluster,
 	    .auth_file = bk_common.auth_file};
-	struct bk_hub_peers_list list = {0};
+	struct peer_node_list list = {0};
 	struct bk_runtime *s;
 	enum bk_status opened = bk_runtime_open(&config, &s);
 	int status, closed;
@@ -131,7 +130,7 @@ unlink_command(const struct options *o)
 		status = end_link(s, o, &list);
 	if (status == EX_OK)
 		bk_print_printable(stdout, o->unlink, "\n");
-	bk_hub_peers_list_fini(&list);
+	peer_node_list_fini(&list);
 	bk_runtime_close(s);
 	closed = bk_close_stdout();
 	return (closed != 0 ? closed : status);

@@ -108,7 +108,7 @@ remove_region(struct bk_runtime *s, struct bk_region *region)
 			    "cannot delete shard %" PRIu32, i));
 	(void)bk_region_path(&s->tree, path);
 	(void)bk_restored_path(&s->tree, restored);
-	if ((status = bk_hub_peers_clear(&s->tree)) != BK_OK ||
+	if ((status = peer_node_clear(&s->tree)) != BK_OK ||
 	    (status = remove_node(s, restored)) != BK_OK ||
 	    (status = remove_node(s, path)) != BK_OK)
 		return (bk_runtime_fail(status, "cannot delete region %s",

@@ -34,7 +34,7 @@ put_peer(const char *peer, struct bk_buf *out)
 }
 
 static int
-encode(const struct bk_hub_peers *p, struct bk_buf *out)
+encode(const struct peer_node *p, struct bk_buf *out)
 {
 	const char *all = (const char *)bk_buf_head(&p->peers);
 
@@ -52,7 +52,7 @@ encode(const struct bk_hub_peers *p, struct bk_buf *out)
 
 /* The caller frees p->peers, whatever the result. */
 static enum bk_status
-decode(struct bk_bytes text, struct bk_hub_peers *p)
+decode(struct bk_bytes text, struct peer_node *p)
 {
 	enum bk_status status = bk_hub_info_decode(text, &p->hub);
 	char line[VALUE_MAX + 100];
@@ -77,7 +77,7 @@ decode(struct bk_bytes text, struct bk_hub_peers *p)
 static enum bk_status
 try_decode(struct bk_bytes data)
 {
-	struct bk_hub_peers p = {0};
+	struct peer_node p = {0};
 	enum bk_status status = decode(data, &p);
 
 	bk_buf_fini(&p.peers);
@@ -85,7 +85,7 @@ try_decode(struct bk_bytes data)
 }
 
 enum bk_status
-bk_hub_peers_remove(const struct bk_tree *t, const char *id)
+peer_node_remove(const struct bk_tree *t, const char *id)
 {
 	char path[BK_PATH_MAX + 1];
 	enum bk_status status;
@@ -96,14 +96,14 @@ bk_hub_peers_remove(const struct bk_tree *t, const char *id)
 }
 
 enum bk_status
-bk_hub_peers_store(const struct bk_tree *t, const struct bk_hub_peers *p)
+peer_node_store(const struct bk_tree *t, const struct peer_node *p)
 {
 	char path[BK_PATH_MAX + 1];
 	struct bk_buf text = {0};
 	enum bk_status status;
 
 	if (bk_buf_len(&p->peers) == 0)
-		return (bk_hub_peers_remove(t, p->hub.id));
+		return (peer_node_remove(t, p->hub.id));
 	bk_tree_path(t, path, PARENT "/%s", p->hub.id);
 	if (bk_read_back(&text, 0, encode(p, &text), try_decode) == 0)
 		status = bk_node_set(t->meta, path, bk_buf_content(&text),
@@ -126,7 +126,7 @@ names_region(const char *peer, const char *region)
 }
 
 bool
-bk_hub_peers_has(const struct bk_hub_peers *p, const char *region)
+peer_node_has(const struct peer_node *p, const char *region)
 {
 	const char *all = (const char *)bk_buf_head(&p->peers);
 
@@ -137,12 +137,12 @@ bk_hub_peers_has(const struct bk_hub_peers *p, const char *region)
 }
 
 enum bk_status
-bk_hub_peers_drop(const struct bk_tree *t, const struct bk_hub_peers *p,
+peer_node_drop(const struct bk_tree *t, const struct peer_node *p,
     const char *region)
 {
 	const char *all = (const char *)bk_buf_head(&p->peers);
 	char path[BK_PATH_MAX + 1];
-	struct bk_hub_peers rest = *p;
+	struct peer_node rest = *p;
 	struct bk_buf text = {0};
 	enum bk_status status;
 	bool failed = false;
@@ -180,13 +180,13 @@ read_ids(const struct bk_tree *t, struct bk_watch w, struct bk_node *ids)
 }
 
 enum bk_status
-bk_hub_peers_clear(const struct bk_tree *t)
+peer_node_clear(const struct bk_tree *t)
 {
 	struct bk_node ids;
 	enum bk_status status = read_ids(t, BK_NO_WATCH, &ids);
 
 	for (size_t i = 0; status == BK_OK && i < ids.nchildren; i++)
-		status = bk_hub_peers_remove(t, ids.children[i]);
+		status = peer_node_remove(t, ids.children[i]);
 	bk_node_fini(&ids);
 	return (status);
 }
@@ -194,10 +194,10 @@ bk_hub_peers_clear(const struct bk_tree *t)
 /* Add a hub's node to a list that has space for it. */
 static enum bk_status
 read_one(const struct bk_tree *t, struct bk_watch w, const char *id,
-    struct bk_hub_peers_list *list)
+    struct peer_node_list *list)
 {
 	char path[BK_PATH_MAX + 1];
-	struct bk_hub_peers p = {0};
+	struct peer_node p = {0};
 	enum bk_status status;
 	struct bk_node node;
 
@@ -215,13 +215,13 @@ read_one(const struct bk_tree *t, struct bk_watch w, const char *id,
 }
 
 enum bk_status
-bk_hub_peers_read(const struct bk_tree *t, struct bk_watch w,
-    struct bk_hub_peers_list *list)
+peer_node_read(const struct bk_tree *t, struct bk_watch w,
+    struct peer_node_list *list)
 {
 	struct bk_node ids;
 	enum bk_status status = read_ids(t, w, &ids);
 
-	*list = (struct bk_hub_peers_list){
+	*list = (struct peer_node_list){
 	    .of = calloc(ids.nchildren + 1, sizeof(*list->of))};
 	if (list->of == NULL)
 		status = BK_ENOMEM;
@@ -229,15 +229,15 @@ bk_hub_peers_read(const struct bk_tree *t, struct bk_watch w,
 		status = read_one(t, w, ids.children[i], list);
 	bk_node_fini(&ids);
 	if (status != BK_OK)
-		bk_hub_peers_list_fini(list);
+		peer_node_list_fini(list);
 	return (status);
 }
 
 void
-bk_hub_peers_list_fini(struct bk_hub_peers_list *list)
+peer_node_list_fini(struct peer_node_list *list)
 {
 	for (size_t i = 0; i < list->n; i++)
 		bk_buf_fini(&list->of[i].peers);
 	free(list->of);
-	*list = (struct bk_hub_peers_list){0};
+	*list = (struct peer_node_list){0};
 }

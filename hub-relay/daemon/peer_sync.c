@@ -36,8 +36,7 @@ is_self(const struct peer_sync *p, const struct bk_hub_info *h)
 
 /* Add the peers of one hub to the remote regions. */
 static void
-add_peers(const struct peer_sync *p, const struct bk_hub_peers *from,
-    bool is_own)
+add_peers(const struct peer_sync *p, const struct peer_node *from, bool is_own)
 {
 	const char *all = (const char *)bk_buf_head(&from->peers), *why;
 
@@ -77,14 +76,14 @@ warn_of_unlinked(const struct remotes *rs)
 }
 
 static bool
-has_limits(const struct bk_hub_peers *p, int64_t keep_ms, int64_t keep_bytes)
+has_limits(const struct peer_node *p, int64_t keep_ms, int64_t keep_bytes)
 {
 	return (p->keep_ms == keep_ms && p->keep_bytes == keep_bytes);
 }
 
 /* Warn when the limits of another hub begin to override this hub's own. */
 static void
-warn_of_limits(struct peer_sync *p, const struct bk_hub_peers *limits)
+warn_of_limits(struct peer_sync *p, const struct peer_node *limits)
 {
 	const struct remotes *rs = p->hub->remotes;
 	bool is_logged = p->inherits_limits &&
@@ -108,7 +107,7 @@ warn_of_limits(struct peer_sync *p, const struct bk_hub_peers *limits)
 static void
 apply(struct peer_sync *p)
 {
-	const struct bk_hub_peers *limits = &p->own;
+	const struct peer_node *limits = &p->own;
 
 	remotes_clear(p->hub->remotes);
 	add_peers(p, &p->own, true);
@@ -144,7 +143,7 @@ set_own(struct peer_sync *p, const struct options *o)
 
 /* Return the size of this hub's peers in `list`, or 0 if it has no node there. */
 static size_t
-own_size(const struct peer_sync *p, const struct bk_hub_peers_list *list)
+own_size(const struct peer_sync *p, const struct peer_node_list *list)
 {
 	for (size_t i = 0; i < list->n; i++)
 		if (is_self(p, &list->of[i].hub))
@@ -155,17 +154,17 @@ own_size(const struct peer_sync *p, const struct bk_hub_peers_list *list)
 static enum bk_status
 read_stored(struct peer_sync *p)
 {
-	struct bk_hub_peers_list list;
+	struct peer_node_list list;
 	enum bk_status status;
 
 	bk_meta_unwatch(tree_of(p)->meta, bk_watch_signal, &p->changed);
-	status = bk_hub_peers_read(tree_of(p),
+	status = peer_node_read(tree_of(p),
 	    (struct bk_watch){bk_watch_signal, &p->changed}, &list);
 	if (status == BK_OK) {
 		/* --unlink takes a hub that has lost its session for stopped. */
 		if (own_size(p, &list) < own_size(p, &p->stored))
 			p->is_stored = false;
-		bk_hub_peers_list_fini(&p->stored);
+		peer_node_list_fini(&p->stored);
 		p->stored = list;
 	}
 	return (status);
@@ -183,7 +182,7 @@ store_own(struct peer_sync *p)
 	if (exists == is_needed && (p->is_stored || !exists))
 		return (BK_OK);
 	p->is_stored = true;
-	if ((status = bk_hub_peers_store(tree_of(p), &p->own)) != BK_OK)
+	if ((status = peer_node_store(tree_of(p), &p->own)) != BK_OK)
 		p->is_stored = false;
 	return (status);
 }
@@ -226,7 +225,7 @@ absent_since(const struct peer_sync *p, const char *id)
  * was meant to name them, and its --peer-keep applies.
  */
 static int64_t
-absence_limit(const struct peer_sync *p, const struct bk_hub_peers *of,
+absence_limit(const struct peer_sync *p, const struct peer_node *of,
     int64_t since)
 {
 	const char *all = (const char *)bk_buf_head(&of->peers);
@@ -265,7 +264,7 @@ expire_absent(struct peer_sync *p)
 		absent[n++].since = since;
 		if (bk_clock_now() - since >
 			absence_limit(p, &p->stored.of[i], since) &&
-		    bk_hub_peers_remove(tree_of(p), h->id) == BK_OK)
+		    peer_node_remove(tree_of(p), h->id) == BK_OK)
 			bk_log(BK_LOG_WARNING,
 			    "hub %s on %s has not run for %" PRId64 " h; its "
 			    "--peer options no longer apply",
@@ -316,8 +315,7 @@ peer_sync_start(struct peer_sync *p, struct hub *hub,
 			continue;
 		/* The predecessor's options count as this hub's former ones. */
 		add_peers(p, &p->stored.of[i], true);
-		status =
-		    bk_hub_peers_remove(tree_of(p), p->stored.of[i].hub.id);
+		status = peer_node_remove(tree_of(p), p->stored.of[i].hub.id);
 	}
 	if ((status = read_stored(p)) != BK_OK)
 		return (status);
@@ -343,7 +341,7 @@ peer_sync_fini(struct peer_sync *p)
 		return;
 	bk_fiber_cancel(&p->fiber);
 	bk_meta_unwatch(tree_of(p)->meta, bk_watch_signal, &p->changed);
-	bk_hub_peers_list_fini(&p->stored);
+	peer_node_list_fini(&p->stored);
 	bk_buf_fini(&p->own.peers);
 	free(p->absent);
 }

@@ -21,9 +21,9 @@ struct absent_hub {
 /* A zeroed struct may be passed to peer_sync_fini(). */
 struct peer_sync {
 	struct hub *hub;
-	struct bk_hub_peers own;
-	bool is_stored;                  /* the store has the current `own` */
-	struct bk_hub_peers_list stored; /* as last read, including this hub */
+	struct peer_node own;
+	bool is_stored;               /* the store has the current `own` */
+	struct peer_node_list stored; /* as last read, including this hub */
 	bool inherits_limits; /* other limits apply than those of `own` */
 	struct absent_hub *absent;
 	size_t nabsent;

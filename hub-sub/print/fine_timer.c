@@ -6,7 +6,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-struct bk_fine_timer {
+struct fine_timer {
 	int fd;
 	struct bk_fd *watch;
 	bk_timer_cb *cb;
@@ -16,32 +16,32 @@ struct bk_fine_timer {
 static void
 on_expired(void *arg, int fd, int)
 {
-	const struct bk_fine_timer *t = arg;
+	const struct fine_timer *t = arg;
 	uint64_t expirations;
 
 	if (read(fd, &expirations, sizeof(expirations)) > 0)
 		t->cb(t->arg);
 }
 
-struct bk_fine_timer *
-bk_fine_timer_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
+struct fine_timer *
+fine_timer_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
 {
-	struct bk_fine_timer *t = malloc(sizeof(*t));
+	struct fine_timer *t = malloc(sizeof(*t));
 
 	if (t == NULL)
 		return (NULL);
-	*t = (struct bk_fine_timer){.cb = cb, .arg = arg};
+	*t = (struct fine_timer){.cb = cb, .arg = arg};
 	t->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
 	if (t->fd != -1)
 		t->watch = bk_fd_new(loop, t->fd, BK_READABLE, on_expired, t);
 	if (t->watch != NULL)
 		return (t);
-	bk_fine_timer_free(t);
+	fine_timer_free(t);
 	return (NULL);
 }
 
 void
-bk_fine_timer_set(struct bk_fine_timer *t, int64_t delay_ns)
+fine_timer_set(struct fine_timer *t, int64_t delay_ns)
 {
 	const struct itimerspec once = {.it_value.tv_nsec = (long)delay_ns};
 
@@ -50,7 +50,7 @@ bk_fine_timer_set(struct bk_fine_timer *t, int64_t delay_ns)
 }
 
 void
-bk_fine_timer_free(struct bk_fine_timer *t)
+fine_timer_free(struct fine_timer *t)
 {
 	if (t == NULL)
 		return;

@@ -62,7 +62,7 @@ struct output_pipe {
 	int64_t first_poll;
 	uint64_t polls; /* since the last write to the empty pipe */
 	/* Reports each read until is_bulk or reads_singly is set. May be NULL. */
-	struct bk_read_watch *watch;
+	struct read_watch *watch;
 	size_t reports;   /* since the reader was at `read` */
 	bool has_reports; /* The kernel supports the watch. */
 	bool has_counted; /* The reports of one write have been evaluated. */
@@ -110,7 +110,7 @@ struct output {
 	 * they were written */
 	size_t withdrawn;
 	struct bk_timer *poll_timer;
-	struct bk_fine_timer
+	struct fine_timer
 	    *fine_timer; /* replaces it for delays below POLL_MIN */
 	/* Delay in ns until on_poll() next checks which messages can be
 	 * acknowledged. */

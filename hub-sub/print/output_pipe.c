@@ -93,7 +93,7 @@ output_poll_after(struct output *o, int64_t delay)
 		const bool has_deadline =
 		    o->finishing && o->give_up != BK_FOREVER;
 
-		bk_read_watch_want(p->watch, wants);
+		read_watch_want(p->watch, wants);
 		if (wants && p->has_reports)
 			delay = has_deadline ? POLL_MAX : POLL_REPORTED;
 		else if (wants && p->read == 0)
@@ -101,7 +101,7 @@ output_poll_after(struct output *o, int64_t delay)
 	}
 	if (delay < POLL_MIN) {
 		bk_timer_stop(o->poll_timer);
-		bk_fine_timer_set(o->fine_timer, delay);
+		fine_timer_set(o->fine_timer, delay);
 	} else {
 		bk_timer_set(o->poll_timer, delay);
 	}
@@ -113,7 +113,7 @@ output_pipe_take_reports(struct output *o)
 	struct output_pipe *p = &o->pipe;
 
 	if (p->watch != NULL)
-		p->reports += bk_read_watch_take(p->watch);
+		p->reports += read_watch_take(p->watch);
 	p->has_reports |= p->reports > 0;
 }
 
@@ -204,7 +204,7 @@ has_read_bytewise(struct output *o, uint64_t taken)
 		return (p->read == 0 && bytes >= TINY_BYTES_MIN &&
 		    p->reports >= bytes && p->reports <= bytes + 1);
 	p->has_counted = true;
-	bk_read_watch_stop_counting(p->watch);
+	read_watch_stop_counting(p->watch);
 	/* The report of the last read may still be under way. */
 	return (p->reports + 1 >= bytes &&
 	    (taken < written(o) || p->reports <= bytes + EXTRA_REPORTS));
@@ -229,7 +229,7 @@ output_pipe_note_read(struct output *o, uint64_t taken)
 	p->reports = 0;
 	/* Polls are cheaper than a report for each byte, or for each part of a long backlog. */
 	if (p->reads_singly || p->is_bulk) {
-		bk_read_watch_free(p->watch);
+		read_watch_free(p->watch);
 		p->watch = NULL;
 	}
 	if (taken == written(o))

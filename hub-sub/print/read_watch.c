@@ -12,7 +12,7 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-struct bk_read_watch {
+struct read_watch {
 	int pipe, signals;
 	struct bk_fd *watch;
 	bk_timer_cb *cb;
@@ -22,9 +22,9 @@ struct bk_read_watch {
 static void
 on_signal(void *arg, int, int)
 {
-	struct bk_read_watch *w = arg;
+	struct read_watch *w = arg;
 
-	bk_read_watch_want(w, false);
+	read_watch_want(w, false);
 	w->cb(w->arg);
 }
 
@@ -52,27 +52,27 @@ set_async(int fd, bool is_async)
 	    fcntl(fd, F_SETFL, is_async ? flags | O_ASYNC : flags & ~O_ASYNC));
 }
 
-struct bk_read_watch *
-bk_read_watch_new(struct bk_loop *loop, int pipe, bk_timer_cb *cb, void *arg)
+struct read_watch *
+read_watch_new(struct bk_loop *loop, int pipe, bk_timer_cb *cb, void *arg)
 {
 	const struct f_owner_ex thread = {F_OWNER_TID, gettid()};
-	struct bk_read_watch *w = malloc(sizeof(*w));
+	struct read_watch *w = malloc(sizeof(*w));
 
 	if (w == NULL)
 		return (NULL);
-	*w = (struct bk_read_watch){.pipe = pipe, .cb = cb, .arg = arg};
+	*w = (struct read_watch){.pipe = pipe, .cb = cb, .arg = arg};
 	w->signals = open_signals();
 	if (w->signals != -1)
 		w->watch = bk_fd_new(loop, w->signals, 0, on_signal, w);
 	if (w->watch != NULL && fcntl(pipe, F_SETOWN_EX, &thread) == 0 &&
 	    fcntl(pipe, F_SETSIG, SIGRTMIN) == 0 && set_async(pipe, true) == 0)
 		return (w);
-	bk_read_watch_free(w);
+	read_watch_free(w);
 	return (NULL);
 }
 
 size_t
-bk_read_watch_take(struct bk_read_watch *w)
+read_watch_take(struct read_watch *w)
 {
 	struct signalfd_siginfo reports[32];
 	size_t count = 0;
@@ -86,19 +86,19 @@ bk_read_watch_take(struct bk_read_watch *w)
 }
 
 void
-bk_read_watch_stop_counting(struct bk_read_watch *w)
+read_watch_stop_counting(struct read_watch *w)
 {
 	(void)fcntl(w->pipe, F_SETSIG, 0);
 }
 
 void
-bk_read_watch_want(struct bk_read_watch *w, bool wants)
+read_watch_want(struct read_watch *w, bool wants)
 {
 	bk_fd_want(w->watch, wants ? BK_READABLE : 0);
 }
 
 void
-bk_read_watch_free(struct bk_read_watch *w)
+read_watch_free(struct read_watch *w)
 {
 	if (w == NULL)
 		return;

@@ -128,7 +128,7 @@ take_line(struct bk_bytes *rest, struct bk_bytes delim, struct bk_bytes *line)
 }
 
 bool
-bk_time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim)
+time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim)
 {
 	struct bk_time_finder f = {.is_implied = true,
 	    .context.is_quiet = true};

@@ -1,11 +1,11 @@
 /* time_unknown.h - notices lines whose times are in a format that is not built in. */
-#ifndef BK_TIME_UNKNOWN_H
-#define BK_TIME_UNKNOWN_H
+#ifndef TIME_UNKNOWN_H
+#define TIME_UNKNOWN_H
 
 #include "base/buf.h"
 
 /* Return whether the lines of `text`, each of which ends with `delim`, have times of day
  * that no built-in format matches. A message that mentions one does not count. */
-bool bk_time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim);
+bool time_has_unknown_format(struct bk_bytes text, struct bk_bytes delim);
 
 #endif

@@ -36,7 +36,7 @@ find_problem(const struct follow *f, struct bk_bytes text)
 	if (expects_text && bk_file_is_binary(text))
 		return (
 		    "splitting binary data into lines; omit the file with --exclude");
-	if (seeks_times && bk_time_has_unknown_format(text, delim))
+	if (seeks_times && time_has_unknown_format(text, delim))
 		return (
 		    "the format of the times in the lines is unknown, so they are "
 		    "ignored; give --line-time=FORMAT");

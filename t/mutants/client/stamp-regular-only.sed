@@ -3,4 +3,4 @@
 # test: t/unit/client/log/index_rules.c
 # case: a ledger whose end may be lost is not ruled out
 # expect: the ledger is opened
-/^bk_index_plan_stamp(/,/^}/s/i < plan->irregular.set.n/false/
+/^indexer_plan_stamp(/,/^}/s/i < plan->irregular.set.n/false/

@@ -3,4 +3,4 @@
 # test: t/unit/meta/lost_updates.c
 # case: a hub's changed list of peers is not removed
 # expect: the change is noticed
-/^bk_hub_peers_drop(/,/^}/s/path, p->version/path, BK_ANY_VERSION/
+/^peer_node_drop(/,/^}/s/path, p->version/path, BK_ANY_VERSION/

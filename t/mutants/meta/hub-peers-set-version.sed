@@ -3,4 +3,4 @@
 # test: t/unit/meta/lost_updates.c
 # case: a hub's changed list of peers is not overwritten
 # expect: the change is noticed
-/^bk_hub_peers_drop(/,/^}/s/p->version, NULL/BK_ANY_VERSION, NULL/
+/^peer_node_drop(/,/^}/s/p->version, NULL/BK_ANY_VERSION, NULL/

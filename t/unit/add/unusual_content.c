@@ -19,7 +19,7 @@ is_unknown(const char *head, const char *line, int n)
 
 	while (n-- > 0)
 		len += sprintf(text + len, "%s\n", line);
-	return (bk_time_has_unknown_format(bk_text_bytes(text), BYTES("\n")));
+	return (time_has_unknown_format(bk_text_bytes(text), BYTES("\n")));
 }
 
 static void

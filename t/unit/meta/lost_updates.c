@@ -43,7 +43,7 @@ test_mark(void)
 static void
 test_hub_peers(const char *stored, size_t len)
 {
-	struct bk_hub_peers p = {0};
+	struct peer_node p = {0};
 	char path[BK_PATH_MAX + 1];
 
 	memset(p.hub.id, 'a', BK_HUB_ID);
@@ -52,7 +52,7 @@ test_hub_peers(const char *stored, size_t len)
 		err(1, "peers");
 	mem_put(f.store, path, "read");
 	mem_put(f.store, path, "changed");
-	is_int(bk_hub_peers_drop(&f.tree, &p, "eu"), BK_EVERSION,
+	is_int(peer_node_drop(&f.tree, &p, "eu"), BK_EVERSION,
 	    "the change is noticed");
 	bk_buf_fini(&p.peers);
 }

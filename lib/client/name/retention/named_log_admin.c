@@ -128,7 +128,7 @@ delete_unlisted(const struct change *c)
 	char path[BK_PATH_MAX + 1];
 	uint64_t end;
 
-	/* An index must not hold up retention. If it stays, bk_index_sweep() deletes it. */
+	/* An index must not hold up retention. If it stays, indexer_sweep() deletes it. */
 	if (c->oldest < c->result.first)
 		(void)bk_index_remove_before(c->tree, c->chain_id,
 		    c->result.first);

@@ -18,19 +18,19 @@
 
 static struct world w;
 static const struct bk_bytes absent_word = {(const uint8_t *)"absent", 6};
-static struct bk_index_query query;
+static struct index_query query;
 static int64_t index_id;
 
 static void
 update_index(void)
 {
-	struct bk_index_update u = {.client = &w.p->client,
+	struct indexer_update u = {.client = &w.p->client,
 	    .name = "log",
-	    .limits = BK_INDEX_LIMITS};
+	    .limits = INDEXER_LIMITS};
 	struct bk_index_nodes nodes;
 
 	u.limits.min_bytes = 1;
-	require(bk_index_update(&u));
+	require(indexer_update(&u));
 	require(bk_index_nodes_list(&w.p->tree, query.chain_id, &nodes));
 	index_id = nodes.n > 0 ? nodes.node[0].ledger_id : -1;
 	free(nodes.node);
@@ -40,15 +40,15 @@ update_index(void)
 static bool
 skips(const struct bk_ledger_meta *m, int64_t entry)
 {
-	struct bk_index_search *s = bk_index_search_new(&query);
+	struct index_search *s = index_search_new(&query);
 	struct bk_runs candidates = {0};
 	bool is_skipped;
 
-	require(bk_index_search_ledger(s,
+	require(index_search_ledger(s,
 	    (struct bk_named_log_ledger){0, w.a.ledger_id}, m, &candidates));
 	is_skipped = !bk_runs_contain(&candidates, entry);
 	bk_runs_fini(&candidates);
-	bk_index_search_free(s);
+	index_search_free(s);
 	return (is_skipped);
 }
 
@@ -68,11 +68,11 @@ skips_after(ledger_edit_fn *edit)
 static bool
 is_ruled_out(void)
 {
-	struct bk_index_search *s = bk_index_search_new(&query);
-	bool result = bk_index_search_rules_out(s,
+	struct index_search *s = index_search_new(&query);
+	bool result = index_search_rules_out(s,
 	    (struct bk_named_log_ledger){0, w.a.ledger_id});
 
-	bk_index_search_free(s);
+	index_search_free(s);
 	return (result);
 }
 
@@ -89,7 +89,7 @@ begin_indexed(bool is_parked)
 	if (is_parked)
 		bk_writer_park_on_close(w.a.w);
 	require(bk_writer_finish(w.a.w));
-	query = (struct bk_index_query){.client = &w.p->client,
+	query = (struct index_query){.client = &w.p->client,
 	    .chain_id = put_log(&w.p->tree, "log", (struct bk_chain){0},
 		w.a.ledger_id, w.a.ledger_id),
 	    .texts = &absent_word,
@@ -194,7 +194,7 @@ hide_epoch(void *arg, const struct mem_call *call)
 static void
 test_epoch(void)
 {
-	struct bk_epoch_cache cache = {0};
+	struct epoch_cache cache = {0};
 	char path[BK_PATH_MAX + 1];
 	bool hides = true;
 

@@ -131,21 +131,20 @@ test_format(void)
 	static const uint8_t table[] = {'b', 'k', 'i', 'x', 1, 0, 0, 0, 0, 0, 0,
 	    0, 7, 0, 1, 0, 1, 5, 6, 40, 1, 0, 2, 1, 1};
 	const struct bk_index_source source = {5, 6, 40, 1};
-	struct bk_index_builder *b =
-	    bk_index_builder_new(&(struct bk_index_limits){1, 1, 99, 99}, 7);
+	struct indexer_builder *b =
+	    indexer_builder_new(&(struct indexer_limits){1, 1, 99, 99}, 7);
 	struct bk_buf out = {0}, page = {0};
 	struct bk_index_table t = {0};
 	uint8_t votes[2] = {0};
 	uint64_t sum = 0;
 
 	tap_case("an index has the bytes that bk-disk(5) specifies");
-	(void)bk_index_builder_add(b, &source, 0,
-	    bk_text_bytes("GET 10.20.30"));
-	(void)bk_index_builder_add(b, &source, 1,
+	(void)indexer_builder_add(b, &source, 0, bk_text_bytes("GET 10.20.30"));
+	(void)indexer_builder_add(b, &source, 1,
 	    bk_text_bytes("get NullPointerException"));
-	is_int(bk_index_builder_finish(b), 2, "there is a table and a page");
-	is_int(bk_index_builder_entry(b, 0, &out) |
-		bk_index_builder_entry(b, 1, &page),
+	is_int(indexer_builder_finish(b), 2, "there is a table and a page");
+	is_int(indexer_builder_entry(b, 0, &out) |
+		indexer_builder_entry(b, 1, &page),
 	    0, "both are encoded");
 	is_mem(out.data, out.end, table, sizeof(table), "the table");
 	for (size_t i = 0; i < page.end; i++)
@@ -168,7 +167,7 @@ test_format(void)
 	bk_index_table_fini(&t);
 	bk_buf_fini(&out);
 	bk_buf_fini(&page);
-	bk_index_builder_free(b);
+	indexer_builder_free(b);
 }
 
 static void
@@ -177,9 +176,9 @@ test_pages(void)
 	enum { WORDS = 120000, PAGES_MAX = 100 };
 	static struct bk_buf entries[PAGES_MAX];
 	const struct bk_index_source source = {.last_entry = WORDS - 1};
-	struct bk_index_builder *b =
-	    bk_index_builder_new(&(struct bk_index_limits){400000, 1, INT64_MAX,
-				     SIZE_MAX},
+	struct indexer_builder *b =
+	    indexer_builder_new(&(struct indexer_limits){400000, 1, INT64_MAX,
+				    SIZE_MAX},
 		1);
 	struct bk_index_table t = {0};
 	char word[LINE_SIZE] = "";
@@ -189,11 +188,11 @@ test_pages(void)
 	    "an index with many pages and crowded blocks has each word in its block");
 	for (int i = 0; i < WORDS; i++) {
 		(void)snprintf(word, sizeof(word), "w%d", i);
-		(void)bk_index_builder_add(b, &source, i, bk_text_bytes(word));
+		(void)indexer_builder_add(b, &source, i, bk_text_bytes(word));
 	}
-	n = bk_index_builder_finish(b);
+	n = indexer_builder_finish(b);
 	for (size_t i = 0; i < n; i++)
-		(void)bk_index_builder_entry(b, i, &entries[i]);
+		(void)indexer_builder_entry(b, i, &entries[i]);
 	require(bk_index_table_decode(bk_buf_content(entries), &t));
 	for (int i = 0; i < WORDS; i += 97) {
 		uint8_t votes[BK_INDEX_BLOCKS_MAX] = {0};
@@ -215,14 +214,14 @@ test_pages(void)
 	for (size_t i = 0; i < n; i++)
 		bk_buf_fini(&entries[i]);
 	bk_index_table_fini(&t);
-	bk_index_builder_free(b);
+	indexer_builder_free(b);
 }
 
 struct world {
 	struct sim_cluster *c;
 	struct sim_process *indexer, *other;
 	int64_t chain_id, ids[LEDGERS];
-	struct bk_index_limits limits;
+	struct indexer_limits limits;
 	struct bk_fiber *rival;
 	bk_fiber_fn *rival_main;
 };
@@ -255,17 +254,17 @@ append_ledger(struct world *w, int number)
 static enum bk_status
 update(const struct world *w, struct sim_process *p)
 {
-	struct bk_index_update u = {.client = &p->client,
+	struct indexer_update u = {.client = &p->client,
 	    .name = "log",
 	    .limits = w->limits};
-	enum bk_status status = bk_index_sweep(&p->tree);
+	enum bk_status status = indexer_sweep(&p->tree);
 
-	return (status == BK_OK ? bk_index_update(&u) : status);
+	return (status == BK_OK ? indexer_update(&u) : status);
 }
 
 /* With `merges`, the first ledger has an index, which the next update replaces. */
 static void
-world_init(struct world *w, uint64_t world_seed, struct bk_index_limits limits,
+world_init(struct world *w, uint64_t world_seed, struct indexer_limits limits,
     bool merges)
 {
 	*w = (struct world){.c = sim_cluster_new(world_seed, 2),
@@ -289,8 +288,8 @@ search(const struct world *w, bool is_replaced)
 	    count = 0;
 	char line[LINE_SIZE];
 	struct bk_bytes text = line_of(ledger, entry, line);
-	struct bk_index_search *s = bk_index_search_new(
-	    &(struct bk_index_query){.client = &w->other->client,
+	struct index_search *s =
+	    index_search_new(&(struct index_query){.client = &w->other->client,
 		.chain_id = w->chain_id,
 		.texts = &text,
 		.ntexts = 1});
@@ -302,13 +301,13 @@ search(const struct world *w, bool is_replaced)
 		require(bk_ledger_read(&w->other->tree, w->ids[l], BK_NO_WATCH,
 		    &m, NULL));
 		m.ctime_ms += is_replaced;
-		require(bk_index_search_ledger(s,
+		require(index_search_ledger(s,
 		    (struct bk_named_log_ledger){(uint64_t)l, w->ids[l]}, &m,
 		    &runs));
 		ok(l != ledger || bk_runs_contain(&runs, entry),
 		    "'%s' is a candidate", line);
 		ok(runs.set.n == 0 || is_replaced ||
-			!bk_index_search_rules_out(s,
+			!index_search_rules_out(s,
 			    (struct bk_named_log_ledger){(uint64_t)l,
 				w->ids[l]}),
 		    "a ledger with candidates is not ruled out");
@@ -317,7 +316,7 @@ search(const struct world *w, bool is_replaced)
 		bk_ledger_meta_fini(&m);
 	}
 	bk_runs_fini(&runs);
-	bk_index_search_free(s);
+	index_search_free(s);
 	return (count);
 }
 
@@ -335,15 +334,15 @@ count_ledgers(const struct world *w)
 static void
 check_complete(const struct world *w)
 {
-	struct bk_index_plan plan;
+	struct indexer_plan plan;
 
-	require(bk_index_plan_make(&w->other->client, "log", NULL, 1, &plan));
+	require(indexer_plan_make(&w->other->client, "log", NULL, 1, &plan));
 	ok(!plan.has_work, "each entry has exactly one index");
 	ok(!plan.needs_stamps, "each index has its stamp");
 	is_int(count_ledgers(w), LEDGERS + plan.nodes.n,
 	    "no ledger is left over");
 	ok(search(w, false) <= 5, "only one block is a candidate");
-	bk_index_plan_fini(&plan);
+	indexer_plan_fini(&plan);
 }
 
 static void
@@ -356,7 +355,7 @@ test_segments(void)
 	    "segments of any size hide no entry, and lost ones are built again");
 	for (unsigned round = 1; round <= 20; round++) {
 		world_init(&w, round,
-		    (struct bk_index_limits){5 * (int64_t)round, 1,
+		    (struct indexer_limits){5 * (int64_t)round, 1,
 			1 + (int64_t)below(3000), 10 * (size_t)round},
 		    false);
 		is_int(search(&w, false), LEDGERS * ENTRIES,
@@ -389,15 +388,15 @@ test_merges(void)
 	tap_case(
 	    "an update after each of %d ledgers leaves few segments and reads little",
 	    DAYS);
-	world_init(&w, 1, BK_INDEX_LIMITS, true);
+	world_init(&w, 1, INDEXER_LIMITS, true);
 	for (int day = LEDGERS; day < DAYS; day++) {
-		struct bk_index_update u = {.client = &w.indexer->client,
+		struct indexer_update u = {.client = &w.indexer->client,
 		    .name = "log",
 		    .limits = w.limits};
 		struct bk_index_nodes nodes;
 
 		(void)append_ledger(&w, day);
-		require(bk_index_update(&u));
+		require(indexer_update(&u));
 		entries += u.entries;
 		require(
 		    bk_index_nodes_list(&w.other->tree, w.chain_id, &nodes));
@@ -449,7 +448,7 @@ disturb(enum meta_fault_kind kind, bk_fiber_fn *rival, int n, bool merges)
 	    .arg = &w};
 	enum bk_status status;
 
-	world_init(&w, 1, (struct bk_index_limits){100, 2000, 1300, 1000},
+	world_init(&w, 1, (struct indexer_limits){100, 2000, 1300, 1000},
 	    merges);
 	w.rival_main = rival;
 	meta_fault_arm(&fault, w.c->store, w.indexer->tree.meta);

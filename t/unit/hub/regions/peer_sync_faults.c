@@ -31,7 +31,7 @@ struct world {
 static void
 world_init(struct world *w, const char *peer)
 {
-	struct bk_hub_peers node = {.hub = predecessor};
+	struct peer_node node = {.hub = predecessor};
 	struct sim_process *p;
 
 	*w = (struct world){.c = sim_cluster_new(1, 1),
@@ -44,7 +44,7 @@ world_init(struct world *w, const char *peer)
 	w->runtime.tree = p->tree;
 	if (bk_buf_put(&node.peers, peer, strlen(peer) + 1) != 0)
 		err(1, "peers");
-	require(bk_hub_peers_store(w->other, &node));
+	require(peer_node_store(w->other, &node));
 	bk_buf_fini(&node.peers);
 }
 
@@ -59,12 +59,12 @@ world_fini(struct world *w)
 static size_t
 count_nodes(const struct world *w)
 {
-	struct bk_hub_peers_list list;
+	struct peer_node_list list;
 	size_t n;
 
-	require(bk_hub_peers_read(w->other, BK_NO_WATCH, &list));
+	require(peer_node_read(w->other, BK_NO_WATCH, &list));
 	n = list.n;
-	bk_hub_peers_list_fini(&list);
+	peer_node_list_fini(&list);
 	return (n);
 }
 
@@ -143,22 +143,22 @@ test_unlink_of_running_hub(void)
 	static const char *peers[] = {PEER, "near=unix:/near"};
 	static const struct options o = {.peers = {peers, 2}};
 	struct bk_hub_info self = predecessor;
-	struct bk_hub_peers_list list;
+	struct peer_node_list list;
 	static struct world w;
 
 	tap_case("a hub that was taken for stopped stores its link again");
 	world_init(&w, PEER);
 	self.id[0] = '1';
 	require(peer_sync_start(&w.sync, &w.hub, &self, &o));
-	require(bk_hub_peers_read(w.other, BK_NO_WATCH, &list));
-	require(bk_hub_peers_drop(w.other, &list.of[0], "far"));
-	is_int(bk_hub_peers_drop(w.other, &list.of[0], "near"), BK_EVERSION,
+	require(peer_node_read(w.other, BK_NO_WATCH, &list));
+	require(peer_node_drop(w.other, &list.of[0], "far"));
+	is_int(peer_node_drop(w.other, &list.of[0], "near"), BK_EVERSION,
 	    "a node that has changed is not overwritten");
-	bk_hub_peers_list_fini(&list);
+	peer_node_list_fini(&list);
 	sim_cluster_advance(w.c, 10 * BK_SECOND);
-	require(bk_hub_peers_read(w.other, BK_NO_WATCH, &list));
-	ok(bk_hub_peers_has(&list.of[0], "far"), "the node names the region");
-	bk_hub_peers_list_fini(&list);
+	require(peer_node_read(w.other, BK_NO_WATCH, &list));
+	ok(peer_node_has(&list.of[0], "far"), "the node names the region");
+	peer_node_list_fini(&list);
 	world_fini(&w);
 }
 
