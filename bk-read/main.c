@@ -18,9 +18,11 @@
 #include "tool/async_stdout.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sysexits.h>
 #include <unistd.h>
@@ -230,6 +232,20 @@ survey_format_keys(struct run *run)
 	return (run->format_keys != NULL);
 }
 
+/* glibc reserves 64 MiB of address space for the heap of each thread. If that space is
+ * limited, the threads share one heap, so that the rows of a tally still fit. */
+static void
+save_address_space(void)
+{
+#ifdef M_ARENA_MAX
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_AS, &limit) == 0 &&
+	    limit.rlim_cur != RLIM_INFINITY)
+		(void)mallopt(M_ARENA_MAX, 1);
+#endif
+}
+
 /* Prepares the search threads, if there is work for them. Returns false when out of
  * memory. */
 static bool
@@ -323,6 +339,7 @@ main(int argc, char **argv)
 	enum bk_status status;
 	int code;
 
+	save_address_space();
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
 	if (o.prints_period)

@@ -92,3 +92,14 @@ counts() {
 	run -65 --separate-stderr bk-read --tally -o "%s $(printf 'x%.0s' {1..4000})" log
 	[[ -z $output && $stderr = *'at most 512 MiB'* && ${#stderr_lines[@]} = 1 ]]
 }
+
+@test "the threads leave a limited address space to the rows" {
+	single_copy_cluster
+	bk-add log lines
+	stop_filling_memory
+	(
+		ulimit -s 2048 -v 225000
+		bk-read --tally -o "%s $(printf 'x%.0s' {1..150})" log >got
+	)
+	[ "$(wc -l <got)" = 150000 ]
+}
