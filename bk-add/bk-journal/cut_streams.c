@@ -15,6 +15,12 @@
 #define JOURNALD_CUT "_LINE_BREAK=line-max"
 #define CONTAINER_CUT "CONTAINER_PARTIAL_MESSAGE=true"
 
+/* One query looks for the last entries of this many streams. */
+static constexpr size_t WANTED_MAX = 64;
+/* After this many earlier entries of the streams that it has found, the query is repeated
+ * without those streams. */
+static constexpr size_t SURPLUS_MAX = 500;
+
 struct stream_name {
 	/* The match for journalctl that selects the stream, or "" if it has no usable id. */
 	char match[128];
@@ -29,7 +35,9 @@ struct recall {
 	bool mixes_boots;
 	char cursor_option[BK_CURSOR_SIZE + 16], boot_match[ID_SIZE + 16];
 	struct cut_streams candidates; /* The streams that were ever cut. */
-	const struct stream_name *wanted;
+	struct cut_streams wanted; /* Those that the query has not found yet. */
+	bool has_found_one;
+	size_t surplus;
 	struct cut_streams *found;
 };
 
@@ -163,18 +171,22 @@ on_stream_entry(void *arg, struct bk_bytes line)
 	struct recall *r = arg;
 	struct stream_name name = name_of(line);
 
-	if (!is_earlier(r, line) || !is_same(&name, r->wanted))
-		return (true);
+	if (!is_earlier(r, line) || index_of(&r->wanted, name) == r->wanted.n)
+		return (!r->has_found_one || ++r->surplus < SURPLUS_MAX);
 	set_cut(r->found, name, read_marks(line).after);
-	return (false);
+	set_cut(&r->wanted, name, false);
+	r->has_found_one = true;
+	return (r->wanted.n > 0);
 }
 
-/* Pass each() the entries that have one of the NULL-terminated `matches`, at most two. */
+/* Pass each() the entries that have one of the NULL-terminated `matches`, at most
+ * WANTED_MAX. */
 static enum bk_status
 query(struct recall *r, const char *const *matches,
     bool (*each)(void *arg, struct bk_bytes line))
 {
-	const char *more[9] = {"--reverse", r->cursor_option, FIELDS};
+	const char *more[3 + 3 * WANTED_MAX] = {"--reverse", r->cursor_option,
+	    FIELDS};
 	size_t n = 3;
 
 	for (size_t i = 0; matches[i] != nullptr; i++) {
@@ -186,6 +198,33 @@ query(struct recall *r, const char *const *matches,
 			more[n++] = matches[i];
 	}
 	return (journalctl_query(r->child, 0, more, each, r));
+}
+
+/* Move candidates to r->wanted, and search for the last entry of each. */
+static enum bk_status
+query_wanted(struct recall *r)
+{
+	const char *matches[WANTED_MAX + 1] = {};
+	enum bk_status status;
+
+	while (r->wanted.n < WANTED_MAX && r->candidates.n > 0)
+		set_cut(&r->wanted, r->candidates.all[--r->candidates.n], true);
+	for (size_t i = 0; i < r->wanted.n; i++) {
+		matches[i] = r->wanted.all[i].match;
+		/* A stream without an id may have any entry. */
+		if (*matches[i] == '\0') {
+			matches[0] = "";
+			matches[1] = nullptr;
+			break;
+		}
+	}
+	r->has_found_one = false;
+	r->surplus = 0;
+	status = query(r, matches, on_stream_entry);
+	/* A query that has reached the journal's start can find no more. */
+	if (r->surplus < SURPLUS_MAX)
+		r->wanted.n = 0;
+	return (status);
 }
 
 enum bk_status
@@ -209,11 +248,9 @@ cut_streams_recall(struct cut_streams *s, struct journalctl *c,
 	status =
 	    query(&r, (const char *[]){JOURNALD_CUT, CONTAINER_CUT, nullptr},
 		on_cut_entry);
-	for (size_t i = 0; i < r.candidates.n && status == BK_OK; i++) {
-		r.wanted = &r.candidates.all[i];
-		status = query(&r, (const char *[]){r.wanted->match, nullptr},
-		    on_stream_entry);
-	}
+	while (status == BK_OK && r.candidates.n + r.wanted.n > 0)
+		status = query_wanted(&r);
+	cut_streams_fini(&r.wanted);
 	cut_streams_fini(&r.candidates);
 	return (status);
 }

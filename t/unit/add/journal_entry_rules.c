@@ -22,17 +22,44 @@ static const char *const past[] = {ENTRY(4, "c", "whole", ""),
     ENTRY(3, "b", "end", ""), ENTRY(2, "b", "start", CUT),
     ENTRY(1, "a", "start", CUT)};
 
-static enum bk_status
-print_past(bool (*each)(void *arg, struct bk_bytes line), void *arg)
+static const char *const *journal = past;
+static size_t njournal = sizeof(past) / sizeof(*past), nqueries, nprinted;
+
+/* Return whether a query selects an entry. This applies only the matches of streams. */
+static bool
+selects(const char *const *more, const char *entry)
 {
-	for (size_t i = 0; i < sizeof(past) / sizeof(*past); i++)
-		if (!each(arg, bk_text_bytes(past[i])))
+	bool has_streams = false;
+
+	for (; *more != nullptr; more++) {
+		char id[16], member[32];
+
+		if (sscanf(*more, "_STREAM_ID=%15s", id) != 1)
+			continue;
+		(void)snprintf(member, sizeof(member), "_ID\":\"%s\"", id);
+		if (strstr(entry, member) != nullptr)
+			return (true);
+		has_streams = true;
+	}
+	return (!has_streams && strstr(entry, CUT) != nullptr);
+}
+
+static enum bk_status
+print_past(const char *const *more,
+    bool (*each)(void *arg, struct bk_bytes line), void *arg)
+{
+	nqueries++;
+	for (size_t i = 0; i < njournal; i++) {
+		if (!selects(more, journal[i]))
+			continue;
+		nprinted++;
+		if (!each(arg, bk_text_bytes(journal[i])))
 			break;
+	}
 	return (BK_OK);
 }
 
-#define journalctl_query(c, with, more, each, arg) \
-	((void)(more), print_past(each, arg))
+#define journalctl_query(c, with, more, each, arg) print_past(more, each, arg)
 
 #include "bk-add/bk-journal/cut_streams.c"
 #include "bk-add/bk-journal/entry_rules.c"
@@ -134,6 +161,41 @@ test_sizes(void)
 	is_int(subject.progress.omitted, 110, "a second round adds nothing");
 }
 
+static void
+test_many_streams(void)
+{
+	constexpr int JOBS = 200;
+	constexpr int CHATTER = 3000;
+	static char texts[JOBS][2][256];
+	static const char *entries[CHATTER + 1 + 2 * JOBS];
+	int wrong = 0;
+
+	tap_case("few queries recall many streams, also behind a busy one");
+	journal = entries;
+	for (njournal = 0; njournal < CHATTER; njournal++)
+		entries[njournal] = ENTRY(3, "busy", "whole", "");
+	/* Every third job has left its line unfinished. */
+	for (int i = 0; i < JOBS; i++) {
+		(void)snprintf(texts[i][0], sizeof(texts[i][0]),
+		    ENTRY(2, "%d", "end", ""), i);
+		(void)snprintf(texts[i][1], sizeof(texts[i][1]),
+		    ENTRY(1, "%d", "start", CUT), i);
+		if (i % 3 != 0)
+			entries[njournal++] = texts[i][0];
+		entries[njournal++] = texts[i][1];
+	}
+	entries[njournal++] = ENTRY(1, "busy", "start", CUT);
+	nqueries = nprinted = 0;
+	restart();
+	for (int i = 0; i < JOBS; i++)
+		wrong +=
+		    cut_streams_find(&subject.cuts, bk_text_bytes(texts[i][0]))
+			.before != (i % 3 == 0);
+	is_int(wrong, 0, "exactly the unfinished lines are known");
+	ok(nqueries < 10, "the streams share their queries");
+	ok(nprinted < CHATTER, "the busy stream is not read to its start");
+}
+
 int
 main(void)
 {
@@ -145,6 +207,7 @@ main(void)
 	test_cuts();
 	test_hashes();
 	test_sizes();
+	test_many_streams();
 	cut_streams_fini(&subject.cuts);
 	bk_buf_fini(&subject.unmasked);
 	return (tap_done());
