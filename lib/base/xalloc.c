@@ -1,7 +1,7 @@
 /* xalloc.c - ends a program that has run out of memory. */
 #include "base/xalloc.h"
-#include "base/log/log.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -27,7 +27,7 @@ bk_out_of_memory(void)
 		for (;;)
 			(void)pause();
 	(void)snprintf(line, sizeof(line), "%.64s: out of memory\n",
-	    bk_log_program());
+	    program_invocation_short_name);
 	if (poll(&out, 1, MESSAGE_TIMEOUT_MS) == 1)
 		(void)!write(STDERR_FILENO, line, strlen(line));
 	_exit(EX_OSERR);

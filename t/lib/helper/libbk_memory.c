@@ -7,7 +7,7 @@
  * while the Nth allocation fails. The rounds end with one that succeeds with fewer.
  * The writing scenarios print "NAME TEXT" for each entry or message that was acknowledged.
  */
-#include "libbk.h"
+#include "t/lib/helper/libbk.h"
 
 #include <dlfcn.h>
 #include <unistd.h>
