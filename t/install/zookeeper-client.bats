@@ -82,7 +82,7 @@ refuses_everywhere() {
 	run -0 make_tree
 	[[ ${lines[-2]} = 'Built without ZooKeeper: zookeeper.h was not found'* ]]
 	[[ ${lines[-1]} = *' 3.7 or later.' ]]
-	grep -F '3.7 or later' "$top/README"
+	grep -F "ZooKeeper's C client Ta 3.7 " "$top/man/bk-operate.7"
 	[ "$(grep -c '^CC ' <<<"$output")" -le 5 ]
 	for program in "$build"/bin/*; do
 		[ "$("${program##*/}" --version)" = "$("$program" --version); built without ZooKeeper" ]

@@ -27,7 +27,7 @@ gates_are_up() {
 	boot "${servers[@]}"
 	[[ $(ssh logs hostname -I) != *.* ]]
 	ssh web7 'echo hello >/var/log/app.log'
-	run_as_root < <(readme_block 7 | commands | sed 's/  *#.*//')
+	run_as_root < <(readme_block 4 | commands | sed 's/  *#.*//')
 	wait_until 120 has_line app.web7
 	gates_are_up 1
 }

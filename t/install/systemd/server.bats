@@ -16,12 +16,8 @@ does_not_start() {
 	ssh "$1" 'systemctl stop bk-server bk-zookeeper "bk-bookied*" "hub-relay*" bk-replicate'
 }
 
-@test "the README, the tour and bk-operate(7) show the same procedure, within the limits" {
+@test "the tour and bk-operate(7) show the same procedure, within the limits" {
 	procedure 'Creating three servers' >create
-	# Each command of the README's loops prints itself.
-	bash -e <(echo 'bk-server() { printf "bk-server %s" "$*"; [ "$1" = export ] || echo; }
-	    ssh() { [ "$3" != import ] || printf "%s | " "$(cat)"; echo "ssh $*"; }'
-	    readme_block 8 | commands) | sed 's/^ssh one //' | diff create -
 	display bk-tour.7 'Creating the cluster' | commands | diff create -
 	[ "$(wc -l <create)" -le 10 ]
 	[ "$(procedure 'Admitting a client machine' | wc -l)" -le 2 ]
@@ -238,7 +234,7 @@ recover() (
 
 @test "on a machine of bk-cluster, keys names the procedure, and nothing advises cluster init" {
 	local options='-C /dev/null --cluster zk://127.0.0.1/ledgers'
-	grep -q 'three fresh machines' "$top/README"
+	grep -q 'three fresh machines' "$top/man/bk-operate.7"
 	boot one
 	ssh one systemctl start bk-cluster
 	run -0 create_zookeeper_keys one

@@ -79,7 +79,7 @@ limits_groups() {
 @test "the README's single server survives a reboot, and is restored onto a fresh machine" {
 	boot logs web7 web8
 	run ! ssh logs command -v java
-	readme_block 7 | commands | sed 's/  *#.*//' >printed
+	readme_block 4 | commands | sed 's/  *#.*//' >printed
 	[ "$(wc -l <printed)" -le 4 ]
 	ship 1 100
 	run_as_root <printed
@@ -244,7 +244,7 @@ limits_groups() {
 	# The machine has the host's release, so it borrows the host's inetd.
 	ldd /usr/sbin/inetd | grep -oP '=> /\K\S+' | tar -chC / usr/sbin/inetd -T - |
 	    ssh logs tar -xC / --skip-old-files
-	readme_block 5 | sed s/bk-users/bk-writers/ | ssh logs 'cat >/etc/inetd.conf'
+	readme_block 6 | ssh logs 'cat >/etc/inetd.conf'
 	ssh logs 'echo tcp 6 TCP >>/etc/protocols; systemctl stop bk-listen.socket bk-listen
 	    systemd-run --unit inetd /usr/sbin/inetd -i'
 	wait_until 300 ssh logs 'echo 3 >/dev/tcp/127.0.0.1/5140'

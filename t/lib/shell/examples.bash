@@ -105,7 +105,7 @@ inetd_stores() {
 	printf '#!/bin/sh\necho $$ >"%s"\nPATH="%s" XDG_STATE_HOME="%s" exec %s "$@"\n' \
 	    "$PWD/inetd-add.pid" "$PATH" "$XDG_STATE_HOME" "$program" >inetd-add
 	chmod +x inetd-add
-	sed "s/:5140 /:$at /; s/nobody:bk-users/$(id -un)/
+	sed "s/:5140 /:$at /; s/nobody:bk-[a-z]*/$(id -un)/
 	    s,/[^ ]*/bin/$program,$PWD/inetd-add," <<<"$1" >inetd.conf
 	start inetd /usr/sbin/inetd -i "$PWD/inetd.conf"
 	wait_until 60 listens "$at"

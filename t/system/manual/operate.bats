@@ -190,10 +190,10 @@ follow() {
 	# t/install/vm/steps/restore.bash runs the three that stop and start units, and
 	# t/install/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
 	# t/system/cluster/moved-state.bats runs the move of the local cluster.
-	# systemd.bats runs the restore of bk-cluster.
+	# systemd.bats runs the services of "One machine", and the restore of bk-cluster.
 	# t/install/systemd/server*.bats run the displays of THREE MACHINES, the one
 	# that empties ZooKeeper, and the one about snapshots.
-	has_displays bk-operate.7 55
+	has_displays bk-operate.7 56
 	# t/upgrade/upgrade-server.bats runs the display about release 0.6.0.
 	has_displays bk-upgrade.7 2
 	printf 'orders\nbills\n' >topics

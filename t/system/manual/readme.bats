@@ -31,23 +31,29 @@ teardown_file() {
 	done
 }
 
-# t/install/systemd/systemd.bats runs the example for the services, and server.bats the last one.
-# The example for one log server runs in single-server.bats.
+# t/install/systemd/single-server.bats runs the example for a log server.
 @test "each example in the README has a test" {
-	[ "$(grep -c '^```.' "$top/README")" -eq 8 ]
+	[ "$(grep -c '^```.' "$top/README")" -eq 6 ]
 }
 
-@test "the README has at most 130 lines, and runs bk-add in the first 12" {
-	[ "$(wc -l <"$top/README")" -le 130 ]
-	head -n 12 "$top/README" | grep '^\$ .*bk-add '
+@test "the README fits 80 columns and 110 lines, and its first 24 lines are enough to start" {
+	[ "$(wc -l <"$top/README")" -le 110 ]
+	[ "$(wc -L <"$top/README")" -le 80 ]
+	head -n 24 "$top/README" >start
+	grep '^ *make demo ' start
+	grep '^ *make check ' start
+	grep 'make install' start
+	grep '^\$ .*bk-add ' start
+	grep '^\$ bk-read ' start
+	run -1 grep -iE 'ledger|bookie|\<(hub|gate|topic)' start
 }
 
-@test "the README states the version, the licence, the maturity and what a ledger is" {
+@test "the README states the version, the licence, the maturity and where bugs go" {
 	paste -sd ' ' "$top/README" >text
 	grep -F "version $(bk-add --version | sed -n '1s/.* //p')," text
 	grep -F "under the $(sed -n '1s/ License$//p' "$top/LICENSE") licence" text
 	grep 'simulated and injected faults.*no known production use' text
-	grep 'a ledger is a' text
+	grep 'Report a bug or send a patch' text
 }
 
 @test "the README names the folder of each program whose source is below another's" {
@@ -65,25 +71,20 @@ teardown_file() {
 	sed -n "/^\.Sh ${title^^}\$/,/^\.Sh /p" "$top/man/bk-shipping.7" | grep copytruncate
 }
 
-@test "each command in the README's example of services has a comment" {
-	readme_block 4 >lines
-	grep systemctl lines
-	run -1 grep -v '  # ' lines
-}
-
 @test "the README lists every manual page except those of functions and subcommands" {
 	diff <(cd "$top/man" && printf '%s\n' *.[124-8] libbk.3 | grep -v ^bk-ledger- | sort) \
 	    <(sed '1,/^Manual$/d' "$top/README" | grep -oE '[a-z-]+\([1-8]' | tr '(' . | sort)
 }
 
-@test "the README's figures are outcomes in the summary of the benchmarks" {
+@test "the README's figures are outcomes in the benchmarks' summary, and include the worst" {
 	awk -f "$top/t/bench/summary.awk" "$top"/t/bench/{RESULTS,summary.txt} |
-	    sed -E 's/ +[0-9.]+  /  /g; s/ CPU ms / CPU time /; s/ ms  / time /; s/ kB / space /' |
-	    tr -s ' ' >outcomes
+	    sed -E 's/ +[0-9.]+  /  /g; s/ CPU ms / CPU /; s/ ms  / time /; s/ kB / space /' |
+	    sed 's/ times /x /' | tr -s ' ' >outcomes
 	sed -n '/^    Task /,/^$/s/^ \+//p' "$top/README" | tail -n +2 | tr -s ' ' >figures
 	grep '^find .* one log' figures
 	grep '^find .* logs' figures
 	run -1 grep -vxFf outcomes figures
+	grep -F " $(grep -oE '[0-9.]+x worse' outcomes | sort -n | tail -n 1)" figures
 	run -1 grep -E '[0-9]\.[0-9]{2}|[0-9]{2}\.[0-9]' figures
 }
 
@@ -92,20 +93,21 @@ teardown_file() {
 	run_printed
 }
 
-@test "old logs are imported, and searched by time and by word" {
+@test "old logs are imported, and searched by time and by field" {
 	day=$(date -d 'last tuesday' +%F)
 	mkdir app
-	printf '%s\n' "$day 02:05:00 request 7f3a9c21 failed" '  at main' >trace
+	printf '%s\n' "$day 02:05:00 request failed status=502" '  at main' >trace
 	{ echo "$day 01:59:59 before" && cat trace; } | gzip >app/web.log.2.gz
 	echo "$day 02:10:00 after" >app/web.log.1
 	date '+%F %T live' >app/web.log
 	readme_block 2 | commands | sed "s,/var/log/,$dir/," >script
 	bash -e script >found
-	cmp found <(cat trace trace)
+	head -n 2 found | cmp - trace
+	[[ $(tail -n +3 found) = "$day"T02:00:00*$'\t'1 ]]
 	[[ $(bk-read --match 'app.*') = *live ]]
 }
 
-@test "the count over time draws the README's bars on a terminal" {
+@test "the README's count over time draws bars on a terminal" {
 	local command
 	export XDG_STATE_HOME=$BATS_TEST_TMPDIR/state TZ=CET-1
 	{
@@ -113,19 +115,23 @@ teardown_file() {
 		echo '2025-12-22 03:10:00 status=200 bytes=502'
 		seq -f '2025-12-22 04:10:00 status=500 n=%g' 45
 	} | bk-add -q --line-time app.web
-	command=$(sed -n 's/^    \$ \(.*--tally.*\)/\1/p' "$top/README")
-	script -qec "stty cols 80; $command" /dev/null </dev/null | tr -d '\r' |
-	    diff - <(sed -n 's/^    \(2025-12-22T\)/\1/p' "$top/README")
+	command=$(readme_block 2 | commands | grep -e --tally)
+	script -qec "stty cols 80; $command" /dev/null </dev/null | tr -d '\r' >drawn
+	diff - drawn <<-END
+	2025-12-22T02:00:00+01:00  212  ###############################################
+	2025-12-22T03:00:00+01:00    0
+	2025-12-22T04:00:00+01:00   45  ##########
+	END
 }
 
 @test "inetd stores the lines that arrive on a port" {
-	sed -n 's/^#127/127/p' "$top/bk-add/units/inetd.conf" | tr '\t' ' ' | diff - <(readme_block 5)
-	inetd_stores "$(readme_block 5)" "received.$(uname -n)"
+	diff <(sed -n 's/bk-users/bk-writers/; s/^#127/127/p' "$top/bk-add/units/inetd.conf" | xargs) \
+	    <(readme_block 6 | xargs)
+	inetd_stores "$(readme_block 6)" "received.$(uname -n)"
 }
 
-# Runs the command that the text of the cron example quotes.
 prints_both_files() {
-	[ "$(grep -oP '"\Kbk-read --match[^"]*' "$top/README" | bash | sort)" = "$(cat web/*)" ]
+	[ "$(bk-read --match 'web.*' | sort)" = "$(cat web/*)" ]
 }
 
 # bats test_tags=root
@@ -135,7 +141,7 @@ prints_both_files() {
 	echo 'the first line of error.log' >web/error.log
 	{
 		cron_environment
-		readme_block 6 | sed "s,/var/log/,$dir/,; s,/usr/local/bin,$build/bin,"
+		readme_block 5 | sed "s,/var/log/,$dir/,; s,/usr/local/bin,$build/bin,"
 	} >cron.tab
 	start_cron cron.tab
 	wait_until 120 prints_both_files
@@ -143,12 +149,13 @@ prints_both_files() {
 	bk-read --match 'web.?*.error.log' | cmp - web/error.log
 }
 
-@test "the worker service of the README sets a bad job aside" {
+@test "the README's worker sets a bad job aside as the service of bk-operate(7)" {
 	local command
 	export BK_CONFIG=/dev/null XDG_STATE_HOME=$BATS_TEST_TMPDIR/state
 	cd "$BATS_TEST_TMPDIR"
 	mkdir etc
-	{ readme_block 3 && readme_block 4; } | commands | grep -e '>charge' -e sub-orders |
+	readme_block 3 | commands | grep '>charge' | bash -e
+	display bk-operate.7 'One machine' | grep -e OPTIONS -e sub-orders |
 	    sed 's,sudo ,,; s,/etc/bk,etc,' | bash -e
 	command=$(sed -n 's,^ExecStart=/usr/local/bin/,,p' "$top/hub-sub/units/hub-sub@.service")
 	hub-sub -s orders -c 0 orders
@@ -158,13 +165,18 @@ prints_both_files() {
 	[ "$(hub-sub -s dead-letter --peek failed)" = garbage ]
 }
 
-@test "a failing job is retried until it is rejected, and requeued, while a delayed job waits" {
+@test "a good job runs, and a bad job is set aside" {
+	readme_block 3 | commands >script
+	[ "$(bash -e script)" = '{"id":1}' ]
+	[ "$(hub-sub --peek bad)" = garbage ]
+}
+
+@test "a failing job is retried until it is rejected" {
 	# shellcheck disable=SC2016 # for the script
 	printf '#!/bin/sh\ncat >>tried\nexit $((HUB_DELIVERY < 4 ? 1 : 65))\n' >charge
 	chmod +x charge
 	readme_block 3 | commands | sed '/>charge/d; s/ garbage//' >script
 	bash -e script
 	[ "$(paste -s -d ' ' tried)" = '{"id":1} {"id":1} {"id":1} {"id":1}' ]
-	[ "$(hub-sub -s billing --peek orders)" = '{"id":1}' ]
-	[ "$(hub-pub --list -o %s orders)" = '{"id":2}' ]
+	[ "$(hub-sub --peek bad | tail -n 1)" = '{"id":1}' ]
 }
