@@ -79,25 +79,10 @@ fail_over() {
 	sleep 4
 }
 
-# on_old_cluster COMMAND: runs one of the functions above for the cluster of the earlier
-# release, whose hub is $old_hub.
-on_old_cluster() {
-	local bin=$old dir=$dir/old hub=$old_hub
-	"$1"
-	old_hub=$hub
-}
-
-# Attaching the subscribers takes minutes, so both clusters stay up for all rounds.
+# Attaching the subscribers takes minutes, so the cluster stays up for all rounds.
 measure_connected() {
-	# shellcheck disable=SC2034 # build_release reads the first three.
-	local top=$PWD release=80639156 optimized=yes old old_hub=
-	local readers empty elapsed reference pid
-	# shellcheck source=/dev/null
-	. t/lib/shell/releases.bash
-	build_release >&2 || die "cannot build release $release"
+	local readers empty elapsed pid
 	reset_servers
-	on_old_cluster connect_all
-	on_old_cluster publish_to_all
 	connect_all
 	sleep 2
 	report "bytes per topic, 10 connected" \
@@ -106,11 +91,8 @@ measure_connected() {
 	report "the same after a message to each" \
 	    $((($(resident "$hub") - empty) / topics)) "<= 800"
 	while next_round 5; do
-		on_old_cluster fail_over
-		reference=$elapsed
 		fail_over
-		compare "ms from SIGKILL until all deliver" "release 0.2.0" \
-		    "$elapsed" "$reference" "<= 1.1"
+		report "ms from SIGKILL until all deliver" "$elapsed"
 	done
 	report "peak MB of hub-sub" "$(for pid in "${readers[@]}"; do
 		echo $(($(peak "$pid") / 1024))

@@ -70,7 +70,7 @@ link_rows() {
 measure_link10() { link_rows 10; }
 measure_link2() { link_rows 2; }
 
-# with_bad_bookie frozen|slow|trickling COMMAND...: prints the command's milliseconds
+# with_bad_bookie none|frozen|slow|trickling COMMAND...: prints the command's milliseconds
 # while the third bookie has that fault.
 with_bad_bookie() {
 	case $1 in
@@ -84,25 +84,22 @@ with_bad_bookie() {
 	until [ "$(at centre "$bin/bk-ledger" bookies | grep -c writable)" = 3 ]; do sleep 1; done
 }
 
-time_add() { with_bad_bookie "$fault" at centre "$1/bk-add" -q --raw added "$dir/input"; }
+# time_add FAULT
+time_add() { with_bad_bookie "$1" at centre "$bin/bk-add" -q --raw added "$dir/input"; }
 
-# A reader chooses its first bookie at random, and every release loses two seconds if that
-# one is frozen or trickles. The best of four reads keeps this chance from deciding those rows.
+# time_read FAULT: a reader chooses its first bookie at random, and loses time if that is the
+# bad one. The result is therefore the mean of four reads.
 time_read() {
-	local n reads=1
-	[ "$fault" = slow ] || reads=4
-	for ((n = 0; n < reads; n++)); do
-		with_bad_bookie "$fault" prints "$dir/input" at centre "$1/bk-read" -q --raw stored
-	done | minimum
+	for _ in 1 2 3 4; do
+		with_bad_bookie "$1" prints "$dir/input" at centre "$bin/bk-read" -q --raw stored
+	done | awk '{ sum += $1 } END { if (NR == 4) print sum / NR }'
 }
 
-# The reference is the last release whose readers did not try other bookies.
+# A healthy transfer takes about 4.2 s. The target adds the 2.3 s that a bad bookie may cost in
+# t/sim/cluster/bad_bookie.c.
 measure_bad_bookie() {
-	local top=$PWD release=80639156 old n fault command
+	local n fault command healthy
 	local -x BK_CLUSTER
-	# shellcheck source=/dev/null
-	. t/lib/shell/releases.bash
-	build_release >&2 || die "cannot build release $release"
 	start_sites site{1,2,3}
 	for n in 1 2 3; do
 		shape_link site$n 80000
@@ -111,10 +108,11 @@ measure_bad_bookie() {
 	head -c 40000000 /dev/urandom >"$dir/input"
 	at centre "$bin/bk-add" --raw stored "$dir/input" || die "bk-add"
 	while next_round 3; do
-		for fault in frozen slow trickling; do
-			for command in add read; do
-				compare "ms for bk-$command, one $fault bookie" "release 0.2.0" \
-				    "$("time_$command" "$bin")" "$("time_$command" "$old")" "<= 1.1"
+		for command in add read; do
+			healthy=$("time_$command" none)
+			for fault in frozen slow trickling; do
+				compare "ms for bk-$command, one $fault bookie" "healthy cluster" \
+				    "$("time_$command" $fault)" "$healthy" "<= 1.6"
 			done
 		done
 	done

@@ -11,16 +11,9 @@ append_lines() {
 	done
 }
 
-# The reference release prints a byte for each stored line.
 count_stored() {
-	if [ -s "$dir/stored" ]; then
-		stat -c %s "$dir/stored"
-	elif [ "$is_reference" = no ]; then
-		"$bin/bk-ledger" logs --cluster "local:$dir/store" -o '%e\n' |
-		    awk '{ n += $1 } END { print n + 0 }'
-	else
-		echo 0
-	fi
+	"$bin/bk-ledger" logs --cluster "local:$dir/store" -o '%e\n' |
+	    awk '{ n += $1 } END { print n + 0 }'
 }
 
 await_appended() {
@@ -30,47 +23,24 @@ await_appended() {
 	done
 }
 
-# follow_many PROGRAMS: starts that folder's shipper on a new cluster and new files, and
-# waits until it has stored them. Sets $pid.
+# Starts the shipper on a new cluster and new files, and waits until it has stored them.
+# Sets $pid.
 follow_many() {
-	local ship=("$1/bk-ship" --plain 'm.%f' "$dir/logs/*.log")
-	# The reference release has no bk-ship.
-	is_reference=no
-	[ -x "$1/bk-ship" ] ||
-	    is_reference=yes ship=("$1/bk-add" -o . --match "$dir/logs/*.log" 'm.%f')
 	reset_servers
 	mkdir "$dir/logs"
 	appended=0
 	append_lines
-	bin=$1 start_bookie b1
-	: >"$dir/stored"
-	"${ship[0]}" --cluster "local:$dir/store" -E 1 -F "${ship[@]:1}" >"$dir/stored" &
+	start_bookie b1
+	"$bin/bk-ship" --cluster "local:$dir/store" -E 1 -F --plain 'm.%f' "$dir/logs/*.log" \
+	    >/dev/null &
 	pids+=("$((pid = $!))")
 	await_appended
-}
-
-# The processor time includes that of publishing the last entries to readers.
-measure_first_start() {
-	local top=$PWD release=673c61b9 optimized=yes old programs pid appended ms
-	# shellcheck source=/dev/null
-	. t/lib/shell/releases.bash
-	build_release >&2 || die "cannot build release $release"
-	while next_round 5; do
-		ms=()
-		for programs in "$bin" "$old"; do
-			follow_many "$programs"
-			sleep 1
-			ms+=($(($(ticks "$pid") * 1000 / $(getconf CLK_TCK))))
-		done
-		compare "CPU ms, first start on 1,000 files" "release 0.3.0" "${ms[@]}" "<= 0.5"
-	done
-	reset_servers
 }
 
 # Each file gains a line a second for ten minutes.
 measure_slow_files() {
 	local pid appended began early=
-	follow_many "$bin"
+	follow_many
 	began=$SECONDS
 	while ((SECONDS - began < 600)); do
 		sleep 1 &

@@ -63,13 +63,12 @@ print_method() {
 	Four workers then acknowledge each job separately, ours through the pipes of hub-sub
 	or as handlers of the Go module.
 
-	"hub_bytes" counts both directions of each connection. The goal is a ratio of 1.
+	"hub_bytes" counts both directions of each connection.
 
 	"search" stores the log of t/bench/mixed_log.c, and indexes it. Processor times include
 	the client and the server. VictoriaLogs gets ready-made JSON with each line in _msg, and
-	rg searches eight zstd files. The goals are 0.8 for an id, 0.05 for an address, 0.1 for
-	the last matches, 0.7 against rg and 0.2 for storing. "search_large" has ten times the
-	data behind the delay proxy, and does not count ZooKeeper's processor time.
+	rg searches eight zstd files. "search_large" has ten times the data behind the delay
+	proxy, and does not count ZooKeeper's processor time.
 
 	"many_ids" searches that log with --find-from, and includes the bookie's processor time.
 
@@ -94,17 +93,16 @@ print_method() {
 	"fleet" spreads 50 MB of that log over 30 files, and ships them in 144 runs of the README's
 	cron line, with a flush of the bookie after each. The commands of the supplied timers run
 	as in half a day, so the last six runs have no index. Processor times include the client,
-	the bookie and ZooKeeper. rg searches one zstd file for each log. The goals are 0.6 for the
-	elapsed time of a scan and 1.1 for the disk. The disk and the count of ledgers include
-	the index.
+	the bookie and ZooKeeper. rg searches one zstd file for each log. The disk and the count
+	of ledgers include the index.
 
 	"disk" divides 20 MB of that log into 20 files, and counts one copy's entry logs after the
 	nightly compaction, without a word index. The bulk row has one bk-add for each file. The
 	cron rows have 48 runs of bk-ship with a flush after each, and the live row also sends each
-	entry by itself. The goals are 0.85 against gzip and 0.8 against VictoriaLogs.
+	entry by itself.
 
 	"aged" counts the requests to ZooKeeper for 300 logs with 100 ledgers each, and with 10
-	each. The lines are slightly unsorted, and the last ledgers are parked. The goal is 1.
+	each. The lines are slightly unsorted, and the last ledgers are parked.
 
 	"backup" has three copies of the access log, as one log or divided into 300 that one
 	bk-ship stores. The allowed memory is 100 MB plus 4 kB for each ledger. Before the second
@@ -113,7 +111,7 @@ print_method() {
 	parks its 300 ledgers, so their bookies are also asked where they end.
 
 	"python" gives the processor time of a client's process for a million lines of that
-	log; the goal is a ratio of 0.5. confluent-kafka does not compress, reports only failed
+	log. confluent-kafka does not compress, reports only failed
 	deliveries, and consumes 500 lines per call. Our client compresses, and acknowledges
 	every 500th line. In the row "ack", both receive and acknowledge one line at a time.
 	In the row "tag", each line is published with its number in a header.
@@ -130,7 +128,7 @@ print_method() {
 	round trip. "kafka_wan" compares that cluster's times at 100 ms with those of kcat and
 	one broker. Its row for 1 copy appends to an existing log, as kcat does to a topic.
 	Its rows for 10 Mbit/s also limit the proxy's rate. Both sides then move
-	108 MB with zstd and keep the messages; the goal is 1.3.
+	108 MB with zstd and keep the messages.
 
 	"gate" uses one server and the keys of admitted machines. It counts round trips as
 	"round_trips" does. The reference for its transfers has the same encrypted bookie, and
@@ -148,11 +146,11 @@ print_method() {
 	"link10" and "link2" put a router with a queue of 100 ms between the commands and a
 	cluster with ZooKeeper and four bookies. socat moves the same random data, and counts
 	three times for a command that writes three copies. The ratio of the times is the
-	share of the link that the command uses; the goal is 0.98. A warning is a failure.
+	share of the link that the command uses. A warning is a failure.
 	In "bad_bookie", three bookies have a link of 80 Mbit/s each, and the commands move
 	40 MB. One bookie is stopped, slowed to 8 Mbit/s or limited to a trickle of 64 kbit/s.
-	The reference is release 0.2.0, built without optimization. A reader starts at a random
-	bookie, so bk-read with a frozen or trickling one counts the best of four reads on each side.
+	The reference is the same cluster without a fault. A reader starts at a random bookie, so
+	each run of bk-read is the mean of four reads.
 	These three measurements need root.
 
 	The following measurements mostly wait, so they run at the same time, each with its own

@@ -13,12 +13,10 @@ count_trips() { lockstep -- "$@" && cat "$dir/trips"; }
 # unhindered PROGRAM ARGUMENT...: runs it through a proxy that withholds nothing.
 unhindered() { lockstep --at 0 -- "$bin/$1" "${@:2}" || die "$*"; }
 
-# one_line_rows DESCRIPTION TARGET PROGRAM ARGUMENT...
-one_line_rows() {
+# one_line_row DESCRIPTION TARGET PROGRAM ARGUMENT...: the shipped file first gains a line.
+one_line_row() {
 	echo line >>"$dir/growing"
 	report "round trips, $1" "$(count_trips "$bin/$3" "${@:4}")" "<= $2"
-	echo line >>"$dir/growing"
-	report "round trips, $1 of 0.4.0" "$(count_trips "$old/$3" "${@:4}")"
 }
 
 # start_lockstep_hub CLUSTER: the hub reaches its bookie without the proxy.
@@ -46,18 +44,9 @@ start_lockstep_cluster() {
 	done
 }
 
-# ship_row DESCRIPTION TARGET NAME FILE
-ship_row() {
-	echo line >>"$dir/growing"
-	report "round trips, $1" "$(count_trips "$bin/bk-ship" "${@:3}")" "<= $2"
-}
-
 round_trip_rows() {
-	local top=$PWD release=0d090dca old routes direct hubs
+	local routes direct hubs
 	local -x BK_CLUSTER
-	# shellcheck source=/dev/null
-	. t/lib/shell/releases.bash
-	build_release >&2 || die "cannot build release $release"
 	start_lockstep_cluster
 	hubs=${BK_CLUSTER%/l}/hubs
 	start_lockstep_hub "zk://127.0.0.1:$direct/hubs"
@@ -65,21 +54,16 @@ round_trip_rows() {
 	unhindered bk-add -m line single
 	unhindered bk-add -m line lines
 	unhindered bk-ship --plain shipped "$dir/growing"
-	echo line >"$dir/old-growing"
-	bin=$old unhindered bk-add --resume old-shipped "$dir/old-growing"
 	unhindered bk-ship app "$dir/growing"
 	unhindered bk-ship 'web.%h.%f' "$dir/grow*"
 	unhindered hub-sub --cluster "$hubs" -s s -c 0 topic
 	while next_round 3; do
-		one_line_rows bk-add 11 bk-add -m line lines
-		ship_row "bk-ship --plain" 17 --plain shipped "$dir/growing"
-		echo line >>"$dir/old-growing"
-		report "round trips, bk-add --resume of 0.4.0" \
-		    "$(count_trips "$old/bk-add" --resume old-shipped "$dir/old-growing")"
-		ship_row bk-ship 17 app "$dir/growing"
-		ship_row "bk-ship with %f" 28 'web.%h.%f' "$dir/grow*"
-		one_line_rows bk-read 7 bk-read single
-		one_line_rows hub-pub 8 hub-pub --cluster "$hubs" -m line topic
+		one_line_row bk-add 11 bk-add -m line lines
+		one_line_row "bk-ship --plain" 17 bk-ship --plain shipped "$dir/growing"
+		one_line_row bk-ship 17 bk-ship app "$dir/growing"
+		one_line_row "bk-ship with %f" 28 bk-ship 'web.%h.%f' "$dir/grow*"
+		one_line_row bk-read 7 bk-read single
+		one_line_row hub-pub 8 hub-pub --cluster "$hubs" -m line topic
 	done
 	reset_servers
 }
