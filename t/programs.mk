@@ -129,7 +129,7 @@ $(BUILD)/t/powerloss: $(filter-out %/shim.o, \
 
 $(BUILD)/t/powerloss.so: t/sim/powerloss/shim.c t/sim/powerloss/log.h
 $(preloads): $(BUILD)/t/%.so: t/lib/%.c
-$(BUILD)/t/powerloss.so $(preloads):
+$(BUILD)/t/powerloss.so $(preloads): | $(BUILD)/c23-compiler
 	@mkdir -p $(@D)
 	$(call step,CC) $(CC) -std=c23 -D_GNU_SOURCE -I. -O2 -g $(warnings) \
 	    -Wno-pedantic -shared -fPIC -o $@ $(filter %.c,$^)

@@ -28,6 +28,26 @@ spy() {
 	chmod +x "$1"
 }
 
+@test "a compiler without C23 gets one message, but only if something must be compiled" {
+	local compiler
+	make_wire() { env -u MAKEFLAGS make -s -k -j4 -C "$top" BUILD="$dir/new" CFLAGS=-O0 wire "$@"; }
+	# These imitate GCC 12, which lacks the option, and GCC 14, which lacks #embed.
+	mkdir old
+	printf '#!/bin/sh\necho unrecognized option >&2\nexit 1\n' >old/cc
+	printf '#!/bin/sh\nexec cc -w -U__has_embed "$@"\n' >no-embed
+	chmod +x old/cc no-embed
+	for compiler in "$dir"/{old/cc,no-embed,absent}; do
+		run -2 make_wire CC="$compiler"
+		[[ ${lines[0]} = "Cannot build with \"$compiler\""* ]]
+		[[ $output = *'GCC 16'*https://gcc.gnu.org/* ]]
+		[ "$(grep -vc '^make' <<<"$output")" = 3 ]
+	done
+	make_wire CC=clang-22
+	make_wire CC=cc
+	# sudo resets PATH.
+	PATH=$dir/old:$PATH make_wire CC=cc
+}
+
 @test "a build has debugging information only on request" {
 	plan wire >default
 	grep -q -e ' -O2 ' default
