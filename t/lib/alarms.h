@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 /* Return whether a run with this seed has no fault, and so must raise no alarm.
- * t/lib/python/alarms.py has the same rule. */
+ * These are 9, 20, 31 and so on. t/lib/python/alarms.py has the same rule. */
 bool seed_is_faultless(uint64_t seed);
 
 /* Collect the alarms instead of printing them. */

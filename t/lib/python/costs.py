@@ -1,4 +1,13 @@
-"""Bounds what a run costs a cluster; t/README has the table.
+"""Bounds what a run costs a cluster.
+
+With F faults and data of the size D, which includes 100 bytes per record, a run may:
+
+- send (6 + F) D bytes to the bookies;
+- replace 2 F bookies in each ledger;
+- leave F orphans, and the ledgers that F and rollover explain;
+- leave 40 other nodes, and 6 for each server or log.
+
+process.py also limits each wait for progress to 180 s.
 
 Bookies lose their counters and ledgers are deleted, so a test takes a sample between
 its episodes.

@@ -7,8 +7,9 @@ backup must always pass "restore -n".
 
 Then the cluster is destroyed, and one of the backups is restored into a cluster of
 another size. The restore is killed and repeated. Everything that was acknowledged before
-that backup began must be there, and all writers must be able to continue. A new job must
-not get the key of a lost one.
+that backup began must be there, unless it expired or was consumed. All writers must be
+able to continue, and the shipper must neither lose nor repeat a line. A new job must not
+get the key of a lost one.
 
 The clients outlive the cluster, and are suspended until new messages have reused the ids
 of lost ones. The publishers must then continue, and the consumers must get every new

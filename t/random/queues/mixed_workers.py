@@ -5,6 +5,10 @@ plan of each job and the faults, but not the timing. Episode 0 has no fault. In 
 others, jobs also crash their workers, and workers, hubs and bookies are stopped, frozen
 and killed, unless the seed is faultless. After each episode, the queue must drain, and
 tries.py judges the result. "run --workers" provides the folder and the programs.
+
+Every job must end finished or as an intact dead letter. Without a fault, it has exactly
+its planned tries. Each fault of a server, or of a worker that ran the job, may repeat it
+once. This test bounds no other cost.
 """
 
 import json

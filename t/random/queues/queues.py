@@ -11,6 +11,10 @@ In each episode, several faults overlap while jobs are published. After some epi
 and at the end, the queues must drain, and outcomes.py judges the result. The seed
 determines the settings, the jobs and the faults, but not the timing. The script "run"
 provides the empty folder. A faultless seed has no drill, no fault and only good jobs.
+
+The faults are kills, wrong clocks, slow links and periods in which every job fails.
+Besides each job's outcome, the test checks the cost of an outage or a crash, and the
+figures for backlogs and loss.
 """
 
 import os

@@ -7,12 +7,18 @@
  * network drops, duplicates and reorders frames. The metadata store loses
  * responses, processes are suspended and clocks jump. Some bookies lack
  * batches. The seed determines the whole run, which is checked against the
- * invariants listed in t/sim/sim_oracle.h and the bounds in costs.c. Some runs
- * have no fault, and must raise no alarm.
+ * invariants listed in t/sim/sim_oracle.h and the bounds in costs.c. A cluster must
+ * settle within a simulated hour. Some runs have no fault, and must raise no
+ * alarm: the ledger scenarios with the seeds 20, 42, 64 and so on, and other runs
+ * at random.
+ *
+ * Without a named kind, one seed in eight has slow links, and three in eight run
+ * an unattended cluster. Their bounds are in slow_job.c and t/sim/life/checks.c.
+ * The others run a ledger scenario, and then the scenario of takeover.c.
  *
  * Usage:
  *	cluster FIRST LAST          run the seeds in this range
- *	cluster SEED                run one seed and print its events
+ *	cluster SEED                run one seed and print its events and their hash
  *	cluster life FIRST [LAST]   run only unattended clusters (t/sim/life/life.h)
  *	cluster slow FIRST [LAST]   run only jobs on slow links (slow.h)
  *	cluster takeover FIRST [LAST] run only recoveries that time out (takeover.c)

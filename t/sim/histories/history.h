@@ -14,7 +14,8 @@
  * 4. Ordinary rotation causes no warning, unless the warning has a witness. That is
  *    another history that leaves the same files, with the same inodes and times, but
  *    loses a line that rule 3 covers. One witness excuses one warning of a loss.
- * 5. The numbers of ledgers and of disk accesses are proportional to that of steps.
+ * 5. The numbers of ledgers and of disk accesses are proportional to that of steps:
+ *    each step may cost one ledger and 2,000 accesses.
  * 6. With a pattern, a dormant file keeps its descriptor, and has no open log.
  */
 #ifndef T_HISTORIES_HISTORY_H

@@ -11,6 +11,12 @@
  * - progress: messages flow soon after the faults end, and while one hub is cut off;
  * - cost: the moves of shards, the ledgers, the nodes and the traffic are bounded;
  * - alarms: nothing warns in a run without faults, and healthy hubs are ready.
+ *
+ * Processes crash, disks fill, clocks jump, and routes drop or refuse traffic in one or
+ * both directions. From 30 s after the faults end, or after one hub is cut off, each
+ * message must arrive within 10 s. A region link gets 30 s more to recover. The other
+ * bounds are in episodes.c and costs.c. One seed in ten has no fault, and three in four
+ * also delay, cancel and list messages; see delays.c.
  */
 #ifndef T_HUBS_H
 #define T_HUBS_H

@@ -10,7 +10,8 @@
  * - the metadata never assigns entries to a bookie that lacks them;
  * - a ledger never loses copies, and gains them only while it is closed;
  * - once the faults end, each command succeeds, and a second run changes nothing;
- * - if the first bookies share a kernel, every entry then has a copy elsewhere;
+ * - if the first bookies share a kernel, as with half of the seeds, every entry then has
+ *   a copy elsewhere;
  * - all entries then survive the loss of the first machine, even for a reader that
  *   has had the ledgers open from the start.
  */

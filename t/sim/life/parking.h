@@ -1,5 +1,6 @@
 /*
- * parking.h - runs in which writers park and claim the ledgers of one log.
+ * parking.h - runs in which writers park and claim the ledgers of one log, as
+ * bk-add --reuse-ledger does.
  *
  * Writers are killed and paused at random steps, and race with each other, with a recovery
  * and with the repair service. The metadata store loses requests and responses. Between

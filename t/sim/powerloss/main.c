@@ -7,6 +7,10 @@
  * them. The program must recover everything that it had acknowledged, without
  * manual repair or a waste of disk space.
  *
+ * The bookie's recovery must end within 120 s. A bookie may write six times
+ * its data and keep twice that size, plus 16 MB. The metadata store may write
+ * 64 kB per change and keep 4 MB. Every seed includes a run without a fault.
+ *
  * Usage:
  *	powerloss bookie|meta [STATES [SEED]]  check random disk states
  *	powerloss bookie|meta all              check 4 states at every point

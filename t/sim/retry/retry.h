@@ -1,6 +1,10 @@
 /*
  * retry.h - runs queues of good and bad jobs through outages, with hub-sub's real code,
  * a whole hub and its bookies.
+ *
+ * The queues also meet rate limits and runs of bad jobs. situations.c bounds the time,
+ * the tries and the dead letters. Only the commands are simulated; the jobs run on
+ * lib/client/worker/job.c, which libbk also uses.
  */
 #ifndef T_RETRY_H
 #define T_RETRY_H

@@ -7,6 +7,10 @@
  * history, as a failure does. "histories races SEED N" plays N longer random histories,
  * in which the shipper races with the steps, and explains the history if N is 1.
  * "histories nights SEED N" does the same for a shipper that runs after each rotation.
+ *
+ * The default length is 3, and the suite long uses 5. The sample and "all" both add
+ * seeded races. Seeds from 2147483648 on add dormant files and a full disk. "nights"
+ * rotates a quiet file every night, and allows no warning.
  */
 #include "t/lib/stride.h"
 #include "t/lib/tap.h"

@@ -5,6 +5,12 @@ their past. It also selects whether the pattern is quoted, and whether the comma
 from cron, with -F, or in both ways. In each episode the programs write and rotate, and
 the shipper may be killed. Then stored_lines.py and promises.py judge all logs together.
 
+The directory has the archives of twelve rotation schemes, and files that only look like
+archives. No line may be stored twice, and each readable one must be stored. A warning may
+replace an archive from before the first run, if the manual does not promise its import.
+Without quotes, a file is not required until it or its program's current file is an
+operand. Any other warning needs a deleted file or a clash of log names.
+
 If $EARLIER_SHIPPER names the bk-ship of an earlier release, that program fills the logs
 first. The script "run" provides the empty folder and the metadata store.
 """

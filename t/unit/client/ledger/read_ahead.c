@@ -2,7 +2,8 @@
  * read_ahead.c - reads logs of many ledgers in a simulated cluster with a distant
  * network, and counts round trips and requests in simulated time.
  *
- * "read_ahead SEED" runs one random history.
+ * "read_ahead SEED" runs one random history. It must end within 60 s, with at most
+ * 3 requests per entry and 6 per ledger. t/lib/run_costs.h has the other bounds.
  */
 #include "client/walk/log_cursor.h"
 

@@ -6,8 +6,9 @@
  * Machines run, are paused, sleep and reboot, while the store's clock is set ahead
  * and back. The checker sees only the true time. An age must never exceed the true
  * age, and must reach the time for which the machines have run since. These two
- * bounds cover time limits of every length. The stored history must stay small, and
- * must show no jump if the clocks were right and no machine was paused.
+ * bounds cover time limits of every length. The stored history must stay within
+ * 32 kB, and must show no jump if the clocks were right and no machine was paused.
+ * Every seed includes such a run.
  */
 #include "client/clock/age_clock.h"
 #include "client/clock/clock_codec.h"

@@ -10,6 +10,8 @@
  * them. With a faultless seed, one hub serves all the time and no job fails.
  * "hub_jobs SEED" runs one history.
  *
+ * The run may send twice the bytes that t/lib/run_costs.h allows for its jobs.
+ *
  * suite: slow
  * limit: 300 s
  */

@@ -6,6 +6,10 @@
  * the single random simulation that SEED selects. Any second argument turns on
  * the event trace.
  *
+ * After the faults, the work must be complete within 60 s of simulated time. Each fault
+ * may replace two bookies and leave one more ledger. t/lib/run_costs.h has the other
+ * bounds, and t/lib/alarms.h the seeds without faults.
+ *
  * suite: slow
  * limit: 600 s
  */

@@ -6,6 +6,9 @@
  * Few names are in use, so subscriptions with different positions, limits and pauses share
  * topics, and deleted names and topic numbers soon return. Between the requests, the shard
  * frees space, moves, crashes and meets unreadable entries.
+ *
+ * The model is t/lib/fixtures/hub_model.h. Give each new feature of a shard a step in
+ * t/lib/fixtures/hub_steps_*.h.
  */
 #include "t/lib/fixtures/hub_steps_fault.h"
 #include "t/lib/fixtures/hub_steps_operate.h"
