@@ -402,8 +402,12 @@ is_copy_of_header(const struct source *s, const struct generation *g)
 static bool
 was_header_copied(const struct source *s)
 {
+	/* A file that was created just before the last run may still count as young. */
+	bool existed = !file_is_young(s, &s->live) ||
+	    s->live.birth <= s->horizon.modified;
+
 	return (s->n == 2 && s->generations[1]->live &&
-	    s->live.inode == s->horizon.inode && !file_is_young(s, &s->live) &&
+	    s->live.inode == s->horizon.inode && existed &&
 	    is_copy_of_header(s, s->generations[0]));
 }
 
