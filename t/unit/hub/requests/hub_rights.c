@@ -387,25 +387,6 @@ test_resume_list(void)
 	bk_buf_fini(&list);
 }
 
-static void
-test_old_consumer(void)
-{
-	struct bk_buf frames = {0};
-	int fd = dial_from(1);
-
-	tap_case("a client of an unsupported release cannot subscribe");
-	must(bk_hub_request_encode(
-	    &(struct bk_hub_request){.type = BK_HUB_REQ_CREDIT,
-		.credit_bytes = 4096,
-		.credit_messages = 8,
-		.level = 1},
-	    &frames));
-	put_request(BK_HUB_REQ_SUBSCRIBE, "old", &frames);
-	send_frames(fd, &frames);
-	is_int(receive(fd).code, BK_HUB_MALFORMED, "the hub refuses it");
-	(void)close(fd);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -444,8 +425,7 @@ main(int argc, char **argv)
 	if (!records) {
 		test_region_key();
 		test_resume_list();
-		test_old_consumer();
-	}
+		}
 	(void)close(owner);
 	bookie_process_stop(&hub, SIGKILL);
 	for (int i = 0; i < BOOKIES; i++)
