@@ -54,15 +54,15 @@ install_all() {
 	cp -a "$build/obj/lib" tree/build/obj
 	sed -i 's,/command: FORCE$,/command:,' tree/Makefile
 	prints_nothing env -u MAKEFLAGS make -s -C tree install-library PREFIX="$dir/usr"
-	recipe_program >hello.c
+	hello_program >hello.c
 	cc -Iusr/include hello.c -Lusr/lib -lbk
 }
 
-@test "C: the recipe has ten lines, and runs against the installed library" {
+@test "the C example of libbk(3) has ten lines, and runs against the installed library" {
 	install_all
-	recipe_program >hello.c
+	hello_program >hello.c
 	[ "$(wc -l <hello.c)" -le 10 ]
-	display bk-recipes.7 C 2 >printed
+	display libbk.3 C 2 >printed
 	export PKG_CONFIG_PATH=$dir/usr/lib/pkgconfig LD_LIBRARY_PATH=$dir/usr/lib
 	PATH=$dir/usr/bin:${PATH//"$build/bin:"/}
 	run_printed
@@ -73,7 +73,7 @@ install_all() {
 	nm usr/lib/arch/libbk.a >symbols
 	grep -w malloc symbols
 	nm "$build/lib/libbk.a" | grep -w bk_buf_put
-	{ recipe_program; echo 'void bk_buf_put(void) { __builtin_abort(); }'; } >hello.c
+	{ hello_program; echo 'void bk_buf_put(void) { __builtin_abort(); }'; } >hello.c
 	rm usr/lib/arch/libbk.so*
 	# shellcheck disable=SC2046 # a list of options
 	cc hello.c $(PKG_CONFIG_PATH=usr/lib/arch/pkgconfig pkg-config --static --cflags --libs bk)

@@ -28,7 +28,7 @@ copy_build() {
 
 # hello LIBRARY...: links and runs a program that appends to the log "greetings".
 hello() {
-	recipe_program >hello.c
+	hello_program >hello.c
 	cc hello.c -I"$top/lib/api" -Lcopy/lib -Wl,-rpath,"$dir/copy/lib",--no-as-needed "$@" &&
 	    ./a.out
 }

@@ -74,7 +74,7 @@ as() {
 }
 
 @test "a program built with libbk-dev runs with libbk1, and starts a local cluster" {
-	recipe_program >hello.c
+	hello_program >hello.c
 	cp "$fresh/usr/include/bk.h" "$fresh/usr/lib/$(cc -print-multiarch)/libbk.so" .
 	cc -I. -o "$fresh/tmp/hello" hello.c -L. -lbk
 	inside useradd --create-home ann

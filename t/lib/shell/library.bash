@@ -22,7 +22,7 @@ code_block() {
 	awk -v start="\`\`\`$1" '/^```/ { on = $0 == start; next } on' "$2"
 }
 
-# Prints the C program of bk-recipes(7).
-recipe_program() {
-	sed -n '/^#include <bk.h>/,/^}/p' "$top/man/bk-recipes.7"
+# Prints the C program of libbk(3).
+hello_program() {
+	sed -n '/^#include <bk.h>/,/^}/p' "$top/man/libbk.3"
 }

@@ -15,7 +15,7 @@ setup_file() {
 
 # with_libev: prints the manual's program, which also runs the event loop of libev.
 with_libev() {
-	recipe_program | sed '1i #include <ev.h>
+	hello_program | sed '1i #include <ev.h>
 	    /^int main/a ev_run(ev_default_loop(0), EVRUN_NOWAIT);'
 }
 
@@ -55,7 +55,7 @@ build_impostor() {
 # bats test_tags=store:local
 @test "a program with libev loads libbk with dlopen" {
 	# shellcheck disable=SC2046 # a list of options
-	recipe_program | cc -shared -fPIC -Dmain=hello -o plugin.so -x c - \
+	hello_program | cc -shared -fPIC -Dmain=hello -o plugin.so -x c - \
 	    $(pkg-config --cflags --libs bk)
 	cc -x c - -lev <<-'END'
 		#include <dlfcn.h>
@@ -113,7 +113,7 @@ build_impostor() {
 # bats test_tags=store:local
 @test "valgrind finds no error or leak in the manual's program on the local cluster" {
 	# shellcheck disable=SC2046 # a list of options
-	recipe_program | cc -x c - $(pkg-config --cflags --libs bk)
+	hello_program | cc -x c - $(pkg-config --cflags --libs bk)
 	run -0 valgrind -q --error-exitcode=1 --leak-check=full ./a.out
 	[ -z "$output" ]
 	[ "$(bk-read greetings)" = hello ]

@@ -5,6 +5,7 @@
 # suite: ops
 
 load ../../lib/shell/common
+load ../../lib/shell/examples
 load ../../lib/shell/library
 load ../../lib/shell/damage
 load ../../lib/shell/scenario
@@ -239,6 +240,13 @@ has_hundred() {
 	go build
 	run -0 --separate-stderr ./example
 	[ "$output" = "$(code_block text "$readme")" ]
+}
+
+@test "the Go example of libbk(3) stores its entry" {
+	has_displays libbk.3 4
+	sed -n '/^package main/,/^\.Ed/p' "$top/man/libbk.3" | sed '$d' >hello.go
+	grep '^go ' "$top/man/libbk.3" >script
+	[ "$(bash -e script)" = hello ]
 }
 
 @test "a context ends each kind of call in Go, and waiting goroutines take no threads" {

@@ -34,8 +34,7 @@ stand_in() {
 	diff <(sed -n 's/^\.Ss //p' "$top/man/bk-recipes.7" | sort) \
 	    <(sed -n 's/^@test "\([^":]*\): .*" {$/\1/p' "$top"/t/system/manual/{recipes,senders}.bats \
 		"$top"/t/install/systemd/{systemd,service-recipes}.bats \
-		"$top"/t/system/manual/{databases,log-tasks,mail}.bats \
-		<(grep '"C: ' "$top/t/install/libraries.bats") | sort -u)
+		"$top"/t/system/manual/{databases,log-tasks,mail}.bats | sort -u)
 }
 
 # run_recipe: runs the display that shows its output, and compares the output. The
