@@ -17,7 +17,7 @@ require_gate() {
 	elif has_quorum_password && ! has_store; then
 		read_machines
 		uses_gates || die 78 'this cluster does not use gates yet; follow' \
-		    '"Converting a cluster to gates" in bk-operate(7)'
+		    '"Converting a cluster to gates" in bk-upgrade(7)'
 	else
 		die 78 "this machine has no gate; run the command on a server from 'bk-server keys'"
 	fi

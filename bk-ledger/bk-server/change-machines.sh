@@ -113,7 +113,7 @@ do_machines() {
 	lock_keys
 	require_installed_keys
 	! has_gate || [ "$(transport)" = tls ] ||
-	    die 78 'first finish "Converting a cluster to gates" in bk-operate(7)'
+	    die 78 'first finish "Converting a cluster to gates" in bk-upgrade(7)'
 	find_own_entry
 	is_interrupted || require_same_membership
 	if [ "${wanted[*]}" != "${machines[*]}" ]; then

@@ -6,7 +6,7 @@ prepare_rekey() {
 	require_installed_keys
 	{ uses_gates && [ "$(transport)" = tls ]; } ||
 	    die 78 'only a cluster with gates can replace its secrets; replace any lost server,' \
-		'and then follow "Converting a cluster to gates" in bk-operate(7), which revokes' \
+		'and then follow "Converting a cluster to gates" in bk-upgrade(7), which revokes' \
 		'all shared secrets of the clients, including those of an unfinished rekey'
 	find_own_entry
 	has_data || die 78 'run this command on a server whose bk-zookeeper has data'

@@ -82,7 +82,7 @@ require_same_kind() {
 	    die 73 "this machine is a server, so it needs 'bk-server export server'"
 	[[ ! -e $gate_file && $(transport) = "$(keys=$new/server-keys transport)" ]] ||
 	    die 73 'these keys are for another kind of cluster; nothing was changed; see' \
-		'"Converting a cluster to gates" in bk-operate(7)'
+		'"Converting a cluster to gates" in bk-upgrade(7)'
 }
 
 # require_same_quorum URI [--force]: on a server with data, refuses another list of machines,

@@ -38,6 +38,6 @@ check_exposure(struct survey *v)
 		health_reminder(v->health, HEALTH_METADATA,
 		    "the cluster is exposed: ZooKeeper's passwords and the names of logs "
 		    "cross the network in clear text",
-		    "man bk-operate", "see Converting a cluster to gates");
+		    "man bk-upgrade", "see Converting a cluster to gates");
 	return (status == BK_ENONODE || status == BK_EACCESS ? BK_OK : status);
 }

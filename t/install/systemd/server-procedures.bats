@@ -43,7 +43,7 @@ follows_tour() {
 @test "a new cluster admits a client, and survives outages and a replacement" {
 	boot "${servers[@]}" web1
 	follow 'Creating three servers'
-	follows_tour 'Creating the cluster' 2
+	follows_tour 'Creating the cluster' 1
 	await_health
 	follow 'Admitting a client machine'
 	follow 'Admitting a client machine'

@@ -16,10 +16,8 @@ does_not_start() {
 	ssh "$1" 'systemctl stop bk-server bk-zookeeper "bk-bookied*" "hub-relay*" bk-replicate'
 }
 
-@test "the tour and bk-operate(7) show the same procedure, within the limits" {
-	procedure 'Creating three servers' >create
-	display bk-tour.7 'Creating the cluster' | commands | diff create -
-	[ "$(wc -l <create)" -le 10 ]
+@test "the procedures of bk-operate(7) stay within their limits of length" {
+	[ "$(procedure 'Creating three servers' | wc -l)" -le 10 ]
 	[ "$(procedure 'Admitting a client machine' | wc -l)" -le 2 ]
 	[ "$(procedure 'Growing to three servers' | wc -l)" -le 16 ]
 	[ "$(procedure 'Replacing a machine' | wc -l)" -le 5 ]

@@ -99,10 +99,11 @@ run_as_root() {
 }
 
 procedure() {
-	display bk-operate.7 "$1" | grep .
+	{ display bk-operate.7 "$1" && display bk-upgrade.7 "$1"; } | grep .
 }
 
-# follow TITLE [COMMANDS]: runs this procedure of bk-operate(7), or only its first commands.
+# follow TITLE [COMMANDS]: runs this procedure of bk-operate(7) or bk-upgrade(7), or only
+# its first commands.
 follow() {
 	procedure "$1" >script
 	run_as_root < <(head -n "${2:--0}" script)

@@ -193,9 +193,10 @@ follow() {
 	# systemd.bats runs the services of "One machine", and the restore of bk-cluster.
 	# t/install/systemd/server*.bats run the displays of THREE MACHINES, the one
 	# that empties ZooKeeper, and the one about snapshots.
-	has_displays bk-operate.7 56
-	# t/upgrade/upgrade-server.bats runs the display about release 0.6.0.
-	has_displays bk-upgrade.7 2
+	has_displays bk-operate.7 55
+	# t/upgrade/upgrade-server.bats runs the display about release 0.6.0, and
+	# t/install/systemd/server-convert.bats the conversion to gates.
+	has_displays bk-upgrade.7 3
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders

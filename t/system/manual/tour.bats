@@ -64,7 +64,7 @@ output_matches_page() {
 }
 
 # start_server NAME: a bookie stands in for this machine. The tests in t/install/systemd run
-# the page's commands that create the cluster.
+# the commands that create the cluster.
 start_server() {
 	start "$1" bk-bookied --id "$1:3181" --data "$1" --listen "127.0.0.1:${port[$1]}"
 }
@@ -78,7 +78,7 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 19
+	has_displays bk-tour.7 18
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
 	bk-ledger cluster init
@@ -88,7 +88,7 @@ is_written() {
 		start_server $b
 	done
 	wait_until 60 bookies_are 3
-	display bk-tour.7 'Creating the cluster' 2 >printed
+	display bk-tour.7 'Creating the cluster' >printed
 	output_matches_page
 
 	# Kill a bookie while the million lines are being written. The second half of the
