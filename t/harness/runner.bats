@@ -290,6 +290,13 @@ counts() {
 	[ "$(t/run -l wide | grep -F .bats)" = 'san-zk t/system/only.bats ci' ]
 	t/run -l ci | grep -F .bats | diff - <(printf '%s\n' \
 	    'local t/system/both.bats ci' 'zk t/system/both.bats specific')
+	# The suite ci keeps the tagged cases of an old file, and the suite wide sanitizes them.
+	tagged_case kept ci >>t/system/only.bats
+	[ "$(t/run -L ci | grep -F only.bats)" = $'zk t/system/only.bats tagged\tkept' ]
+	t/run -L wide | grep -x $'san-zk t/system/only.bats ci\tkept'
+	: >../ran
+	BK_TEST_FILTER='' t/run --job zk t/system/only.bats tagged </dev/null
+	[ "$(<../ran)" = 'kept zk' ]
 }
 
 # bats test_tags=extra

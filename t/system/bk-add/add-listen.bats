@@ -61,7 +61,7 @@ is_closed() {
 	! listens "$at"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "senders that stay connected are stored at once, and a stalled line stays whole" {
 	start_receiver
 	exec 6<>"$tcp" 7<>"$tcp"

@@ -25,7 +25,7 @@ has_shape() {
 	[ "$(bk-read -0 log | perl -0ne 'print 1 + tr/\n//, " "')" = "$1 " ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a record starts at each line with a time, and the bytes are unchanged" {
 	{ seq 2; records 1; echo; records 2; } >in
 	bk-add --multiline -T log <in >copy

@@ -69,7 +69,7 @@ finishes_with() {
 	bk-read log | cmp - <(seq 2)
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a time limit or a signal ends the wait, and --unacked gets the input" {
 	cluster
 	start_writer
@@ -107,7 +107,7 @@ finishes_with() {
 	[ "$(bk-read log)" = 1 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--wait waits for bookies at a rollover" {
 	cluster
 	start_writer --wait --roll-size 1
@@ -172,7 +172,7 @@ finishes_with() {
 	finishes_with 5000
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--wait continues after its ledger is closed by another client" {
 	cluster
 	start_writer --wait

@@ -16,7 +16,7 @@ peer.shutdown(socket.SHUT_WR)
 assert peer.recv(1) == b""' "$plain"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the rules see each input's messages without the prefix, and omitted ones are confirmed" {
 	plain=$(free_port)
 	start_receiver "${rules[@]}" --with-sender {tcp,udp}"://127.0.0.1:$plain"

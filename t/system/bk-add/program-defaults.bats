@@ -29,7 +29,7 @@ is_refused() {
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "bk-ship stores a stack trace as one entry, with the time of its first line" {
 	printf '%s\n' "$OLD_LINE" '  at main' >app.log
 	bk-ship -q app app.log
@@ -59,7 +59,7 @@ is_refused() {
 	is_refused 'a cursor in bk-journal' bk-journal log -- -n 1 --cursor x
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "bk-listen stores each line unchanged, with the time of its arrival" {
 	local before
 	start_receiver in unix:socket
@@ -97,7 +97,7 @@ is_refused() {
 	[ ! -e ignored ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "bk-listen refuses a wrong command line" {
 	is_refused 'missing log name' bk-listen
 	is_refused 'missing address' bk-listen in

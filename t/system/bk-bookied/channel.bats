@@ -95,7 +95,7 @@ start_recorder() {
 	bk-add "${as_client[@]}" words <<<hello
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "messages are encrypted on the wire to and from a hub" {
 	start_bookie b1
 	port[h1]=$(free_port)
@@ -168,7 +168,7 @@ hub-pub: weather: permission denied" ]
 	[[ $stderr = *'bk-add: more: permission denied'* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a bookie enforces add and read permissions for each named log" {
 	local as_other=(--key-file stranger.key --peers-file client.peers)
 	local create=(bk-ledger create -E 1 -W 1 -A 1) id

@@ -24,7 +24,7 @@ is_below() {
 	[ "$("$@")" -lt "$limit" ]
 }
 
-# bats test_tags=memcheck,quick
+# bats test_tags=memcheck,ci
 @test "compaction frees the space of a deleted log and keeps other entries" {
 	local before
 	start_bookies 1 --memory 4M --gc-interval 200ms
@@ -97,7 +97,7 @@ is_below() {
 	[ "$(bk-read kept)" = line ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "compact --pause and --rate change the bookie's compaction settings" {
 	start_bookies 1
 	bk-ledger compact --pause 1h

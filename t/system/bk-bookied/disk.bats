@@ -282,7 +282,7 @@ has_acked() {
 	[ "$(in_namespace bk-read again)" = again ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a failed journal sync exits 74 without a response; a restart succeeds" {
 	local journal
 	start_bookie b1

@@ -33,7 +33,7 @@ first_log() {
 	find "$dir/b1/data/current" -name '*.log' | sort | head -n 1
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--inspect lists the files by kind and prints the contents of each" {
 	fill_bookie
 	run -0 --separate-stderr run_mode --inspect
@@ -56,7 +56,7 @@ first_log() {
 	run --separate-stderr -66 run_mode --inspect 000000ff.log
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--inspect --live prints the extents that the index refers to" {
 	fill_bookie
 	start_bookie b1 --gc-interval 100ms
@@ -68,7 +68,7 @@ first_log() {
 	[ "$live" -gt 0 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--inspect reads the journal of a running bookie" {
 	start_bookie b1
 	seq 1 100 | bk-add -E 1 -W 1 -A 1 numbers
@@ -140,7 +140,7 @@ first_log() {
 	[ -n "$(cd b1/data/current && echo *.index)" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--init creates a bookie, and exits 73 if one exists" {
 	run -0 --separate-stderr run_mode --listen "127.0.0.1:$(free_port)" --init
 	[ -f b1/data/current/VERSION ]
@@ -159,7 +159,7 @@ first_log() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--add-dir adds a data directory, which later starts require" {
 	fill_bookie
 	run -0 --separate-stderr run_mode --add-dir "$dir/b1/more"
@@ -178,7 +178,7 @@ first_log() {
 	    --add-dir "$dir/full"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--add-dir reports that the metadata store has no cookie of the bookie" {
 	start_bookie b1
 	stop b1
@@ -212,7 +212,7 @@ first_log() {
 	grep -q 'initialized new bookie' b1.log
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--upgrade does nothing for current files and exits 78 for Apache's" {
 	fill_bookie
 	run -0 --separate-stderr run_mode --upgrade

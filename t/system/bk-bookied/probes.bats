@@ -58,7 +58,7 @@ has_stopped_running() {
 	[[ $pages = *'"running" : false'* ]] || has_ended "${pid[b1]}"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a bookie handles requests and signals while it waits to deregister" {
 	start_bookie b1 --metrics "unix:$dir/web"
 	hold_store

@@ -79,7 +79,7 @@ restart() {
 	expect "$addr" "$(v2 1 0000 "$key${e:0:46}")" "$(added2 100 1 0)"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the same entry may be added again, but not with another payload" {
 	expect "$addr" "$(add2 1 0)$(add2 1 0)$(add2 1 0 other)" \
 	    "$(added2 0 1 0)" "$(added2 0 1 0)" "$(added2 104 1 0)"
@@ -92,7 +92,7 @@ restart() {
 	expect "$addr" "$(fence2 $max 0)" "$(failed2 2 $max 0)"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "v2: a batch read stops at the count, size or a gap, after at least one entry" {
 	local e0 e1 head
 	e0=00000025$(entry 1 0)
@@ -207,7 +207,7 @@ restart() {
 	    "$(failed3 107 503 1 0)"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a long poll returns at once, on timeout, after an add or after a fence" {
 	local minus1
 	minus1=$(varint -1)

@@ -22,7 +22,7 @@ start_slowly() {
 
 is_writing() { compgen -G "$1/data/current/*.log.new" && [ -n "$(entry_logs "$1")" ]; }
 
-# bats test_tags=memcheck,quick
+# bats test_tags=memcheck,ci
 @test "recompression shrinks each entry log once, and changes no entry" {
 	local before logs
 	start_bookies 1

@@ -98,7 +98,7 @@ setup() {
 	[ ! -s b1.log ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a port in use exits 71 and names the address, and how to find its owner" {
 	start_bookie b1
 	start b2 bk-bookied --data "$dir/b2" --listen 127.0.0.1:0 \
@@ -108,7 +108,7 @@ setup() {
 	grep -q "127.0.0.1:${port[b1]}.*'ss -ltnp'" b2.log
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--daemon returns once the bookie is ready, or with its startup error" {
 	run bk-bookied --daemon --data "$dir/b1" --id one --listen 127.0.0.1:0 \
 	    --ports-file ports --pidfile pid
@@ -122,7 +122,7 @@ setup() {
 	wait_until 60 flock -n pid true
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-t validates the configuration and creates no files" {
 	echo "data $dir/b1" >config
 	bk-bookied -t -C config
@@ -142,7 +142,7 @@ setup() {
 	[ ! -e b1 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "usage errors exit 64" {
 	run bk-bookied --data "$dir/b1" operand
 	[ "$status" -eq 64 ]

@@ -35,7 +35,7 @@ inherit_listener() {
 	wait_until 60 listens "$2"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a bookie serves on a listening socket that is its standard input" {
 	local port
 	port=$(free_port)
@@ -72,7 +72,7 @@ has_pinged() {
 	[ "$(grep -o WATCHDOG=1 "$1-systemd.out" | wc -l)" -ge "$2" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "each daemon pings the watchdog, unless WATCHDOG_PID names another process" {
 	local name
 	for name in b1 h1 repair other; do
@@ -173,7 +173,7 @@ no_bookie_runs() {
 
 # The bookie starts only once the client has connected, so it cannot become idle
 # first.
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--idle-exit exits 0 when idle, but not while a client is connected" {
 	local port
 	port=$(free_port)
@@ -199,7 +199,7 @@ no_bookie_runs() {
 	[ ! -e "$state/b1/socket" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--local reports a killed bookie and keeps the others running" {
 	unset BK_CLUSTER
 	start local bk-bookied --local 2 --ready-fd 7 7>ready
@@ -220,7 +220,7 @@ launch_on_demand() {
 	    --listen "unix:$dir/state/$1/socket" --idle-exit 700ms --ready-fd 5
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "on-demand bookies stay while the start lock is held, then all exit" {
 	local b
 	mkdir -p state

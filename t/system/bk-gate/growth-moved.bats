@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The limit on new metadata also covers the changes that the gate stores in a corrected form.
 # files: in memory
-# bats file_tags=quick
+# bats file_tags=ci
 
 # shellcheck disable=SC2154 # variables of common.bash and rules.bash
 load ../../lib/shell/common

@@ -3,7 +3,6 @@
 # stores: local zk
 # files: in memory
 # limit: 200 s
-# bats file_tags=quick
 
 # shellcheck disable=SC2154 # variables of common.bash and rules.bash
 load ../../lib/shell/common
@@ -68,6 +67,7 @@ in_reserve() {
 	answers ESTORE "load $new" "key bk.file.1 $(filler 40000)" "$@" "set $new ."
 }
 
+# bats test_tags=quick
 @test "a key cannot add more than its limit, over any number of sessions" {
 	two_machines 1 max-growth=64k
 	grows OK 40000
@@ -83,7 +83,7 @@ in_reserve() {
 	seq 3 | on db bk-add app.db
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,ci
 @test "empty nodes count against the limit too" {
 	two_machines 1 max-growth=16k
 	local requests=()
@@ -93,12 +93,13 @@ in_reserve() {
 	raw "${blank[@]}" "${requests[@]}" | grep ESTORE || fail 'all ledgers were created'
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,ci
 @test "only admin for all logs is exempt from the limit" {
 	two_machines 1 admin max-growth=1k
 	grows OK 40000
 }
 
+# bats test_tags=ci
 @test "locks, generated ids and failed writes use up nothing" {
 	two_machines 1 max-growth=8k
 	local lock=-bk/chains/$chain/holder requests=() big
@@ -111,7 +112,7 @@ in_reserve() {
 	grows OK 5000
 }
 
-# bats test_tags=store:local
+# bats test_tags=quick,store:local
 @test "a transaction gets nothing back twice for one node" {
 	two_machines 1 max-growth=8k
 	local lock=-bk/chains/$chain/holder
@@ -119,6 +120,7 @@ in_reserve() {
 	    "ephemeral $lock $(filler 60000)" "ephemeral $lock $(filler 40000)" commit
 }
 
+# bats test_tags=ci
 @test "beyond the limit, a key still closes ledgers, replaces bookies and deletes" {
 	two_machines 1 max-growth=32k
 	on web bk-add empty.web </dev/null
@@ -135,7 +137,7 @@ in_reserve() {
 	on web bk-ledger delete -y empty.web
 }
 
-# bats test_tags=store:local
+# bats test_tags=quick,store:local
 @test "closing ledgers is no way around the limit, but a plain close always works" {
 	two_machines 1 max-growth=32k
 	open_ledger
@@ -150,14 +152,14 @@ in_reserve() {
 	closes OK 2 "key bk.file.1 $(filler 100)"
 }
 
-# bats test_tags=store:local
+# bats test_tags=quick,store:local
 @test "replacing bookies is no way around the limit" {
 	two_machines 1 max-growth=32k
 	start_bookie b2
 	in_reserve "fragment 0 0 127.0.0.1:${port[b2]}"
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,ci
 @test "the allowance refills in a day" {
 	two_machines 1 max-growth=64k
 	restart_gate time_skip TIME_SKIP_FILE
@@ -169,7 +171,7 @@ in_reserve() {
 	grows ESTORE 60000
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,ci
 @test "a jump of the wall clock does not change the allowance" {
 	two_machines 1 max-growth=64k
 	restart_gate clock_jump CLOCK_OFFSET_FILE
@@ -181,7 +183,7 @@ in_reserve() {
 	grows OK 10000
 }
 
-# bats test_tags=store:local
+# bats test_tags=store:local,ci
 @test "a writer beyond the limit survives its bookie's death, and closes its ledger" {
 	two_machines 1 max-growth=32k
 	start_bookie b2
@@ -206,6 +208,7 @@ in_reserve() {
 	run -1 grep "$LIMIT_REACHED" writer.log
 }
 
+# bats test_tags=ci
 @test "writers warn and wait at the limit, and then store each line once" {
 	new_gated_cluster
 	admit_machine web max-growth=16k

@@ -2,7 +2,7 @@
 # An admitted machine learns from one refusal all the rights that a repair, index or copy needs.
 # stores: local
 # files: in memory
-# bats file_tags=quick
+# bats file_tags=ci
 
 load ../../lib/shell/common
 load ../../lib/shell/gate

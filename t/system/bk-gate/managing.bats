@@ -2,7 +2,6 @@
 # The right admin=PATTERN, which lets a key truncate, delete and configure some logs.
 # stores: local zk
 # files: in memory
-# bats file_tags=quick
 
 # shellcheck disable=SC2154 # variables of common.bash and rules.bash
 load ../../lib/shell/common
@@ -21,6 +20,7 @@ is_never_refused() {
 	run -1 grep -E 'this key|may only append' gate.log b1.log
 }
 
+# bats test_tags=ci
 @test "a manager truncates, configures and deletes the matching logs" {
 	two_machines 1 'add=kv*' 'read=kv*' 'admin=kv*'
 	with_one_copy
@@ -43,6 +43,7 @@ is_never_refused() {
 	is_never_refused
 }
 
+# bats test_tags=quick
 @test "admin=NAME needs no other right, and gives none" {
 	two_machines
 	with_one_copy
@@ -61,6 +62,7 @@ is_never_refused() {
 	run -66 bk-read kv
 }
 
+# bats test_tags=ci
 @test "a manager only appends to other logs, and administers nothing" {
 	two_machines 1 add read admin=kv
 	with_one_copy
@@ -78,6 +80,7 @@ is_never_refused() {
 	[ "$(bk-read other)" = $'a\nb\nc' ]
 }
 
+# bats test_tags=ci
 @test "a manager's pattern gives no right at a hub" {
 	new_gated_cluster
 	with_one_copy
@@ -90,6 +93,7 @@ is_never_refused() {
 	[[ $output = *'needs the right admin'$'\n'* ]]
 }
 
+# bats test_tags=quick
 @test "a truncation keeps the last ledger and the listed pages, and cannot be undone" {
 	two_machines 1 admin=kv
 	with_one_copy
@@ -104,6 +108,7 @@ is_never_refused() {
 	refused "set -bk/chains/$kv ${record/count/first\\s2\\nundeleted\\s2\\ncount}"
 }
 
+# bats test_tags=ci
 @test "only a manager deletes a page that a truncation has emptied" {
 	two_machines 1 add admin=app.web
 	with_one_copy
@@ -117,6 +122,7 @@ is_never_refused() {
 	refused "delete -bk/chains/$db_chain/p0000000000"
 }
 
+# bats test_tags=ci
 @test "only a manager deletes the index of a log" {
 	two_machines 1 admin=kv
 	with_one_copy
@@ -128,6 +134,7 @@ is_never_refused() {
 	answers ENOTEMPTY "delete -bk/indexes/$chain/$node"
 }
 
+# bats test_tags=quick
 @test "a manager reads the store's clock, but cannot change its history" {
 	two_machines 1 admin=kv
 	with_one_copy
@@ -137,6 +144,7 @@ is_never_refused() {
 	[ "$(raw_as db 'set -bk/chains')" = EACCESS ] || fail 'a writer reads the clock'
 }
 
+# bats test_tags=ci
 @test "only a manager finishes a deletion on a new connection" {
 	two_machines 1 admin=kv
 	with_one_copy
@@ -152,6 +160,7 @@ is_never_refused() {
 	answers ENONODE "get -bk/chains/$db_chain/p0000000000"
 }
 
+# bats test_tags=ci
 @test "a program truncates and deletes its logs through libbk" {
 	two_machines 1 'admin=kv*'
 	with_one_copy

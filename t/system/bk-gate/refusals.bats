@@ -2,7 +2,6 @@
 # A refusal names the narrowest rights that suffice, and the hubs' ledgers need more than read.
 # stores: local zk
 # files: in memory
-# bats file_tags=quick
 
 # shellcheck disable=SC2154 # variables of common.bash and rules.bash
 load ../../lib/shell/common
@@ -42,6 +41,7 @@ with_queue() {
 	wait_until 60 holds_secret
 }
 
+# bats test_tags=ci
 @test "the refusal of a command on a log names the rights for that log" {
 	new_gated_cluster
 	with_one_copy
@@ -60,6 +60,7 @@ with_queue() {
 	needs read admin=new bk-ledger delete -y new
 }
 
+# bats test_tags=ci
 @test "the refusal of a command on the cluster names an unlimited right" {
 	new_gated_cluster
 	with_one_copy
@@ -74,6 +75,7 @@ with_queue() {
 	needs 'add read' admin sh -c 'bk-ledger import copy <kv.export'
 }
 
+# bats test_tags=ci
 @test "a bookie names no log that the key may not see" {
 	two_machines
 	with_one_copy
@@ -81,6 +83,7 @@ with_queue() {
 	grep "needs the right 'read' for the ledger's log" raw.log
 }
 
+# bats test_tags=ci
 @test "a reader that loses its right names the log" {
 	new_gated_cluster
 	with_one_copy
@@ -100,6 +103,7 @@ with_queue() {
 	[[ $(tail -n 1 reader.log) = *"needs the right 'read=app'" ]]
 }
 
+# bats test_tags=ci
 @test "a refusal sends a member of bk-users to bk-writers" {
 	local command
 	new_gated_cluster
@@ -114,6 +118,7 @@ with_queue() {
 	done
 }
 
+# bats test_tags=ci
 @test "a hub's refusal names the rights for the topic" {
 	with_queue
 	local machines=0
@@ -126,6 +131,7 @@ with_queue() {
 	[[ $output = *'publish="a b"'* ]]
 }
 
+# bats test_tags=ci
 @test "the entries of a hub's ledger need a right that covers all topics" {
 	with_queue
 	local machines=0 right
@@ -136,6 +142,7 @@ with_queue() {
 	done
 }
 
+# bats test_tags=quick
 @test "of the keys in a peers file, only that of bk-users cannot read a hub's ledger" {
 	with_queue
 	mkdir client
@@ -151,6 +158,7 @@ with_queue() {
 	bk-ledger du -o '%N\n' | diff - other.du
 }
 
+# bats test_tags=ci
 @test "commands on all ledgers skip those of the hubs without an error" {
 	with_queue
 	admit_machine web read

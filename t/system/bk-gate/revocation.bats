@@ -2,7 +2,6 @@
 # A revocation ends the sessions of the key, and those of no other.
 # stores: local zk
 # files: in memory
-# bats file_tags=quick
 
 # shellcheck disable=SC2154 # variables of common.bash and rules.bash
 load ../../lib/shell/common
@@ -56,6 +55,7 @@ revocation_frees_lock() {
 	run -1 grep 'session expired' db.log
 }
 
+# bats test_tags=quick
 @test "a revocation frees the locks of a session without a connection" {
 	new_gated_cluster
 	hold_lock web
@@ -63,7 +63,7 @@ revocation_frees_lock() {
 	revocation_frees_lock
 }
 
-# bats test_tags=store:zk
+# bats test_tags=quick,store:zk
 @test "a gate ends the sessions that another gate has served" {
 	new_gated_cluster
 	hold_lock web

@@ -62,7 +62,7 @@ copies() {
 	on web bk-add --cluster "bk://127.0.0.1:$(free_port),127.0.0.1:${port[gate]}" -m line log
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a gate refuses another root, missing keys, and a store that has a gate" {
 	new_gated_cluster
 	run -78 bk-gate -t --cluster zk://127.0.0.1/other

@@ -82,7 +82,6 @@ manifests() {
 	bk-ledger restore -n again
 }
 
-# bats test_tags=quick
 @test "an invalid length or an entry that was never confirmed leaves a backup complete" {
 	local negative
 	two_machines
@@ -162,7 +161,6 @@ manifests() {
 	bk-read app | cmp - <(seq 10)
 }
 
-# bats test_tags=quick
 @test "undecodable ledgers, logs and hub nodes are named and left out" {
 	local name
 	two_machines

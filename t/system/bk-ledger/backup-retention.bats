@@ -42,7 +42,6 @@ new_logs_get() {
 	done
 }
 
-# bats test_tags=quick
 @test "the defaults are printed, apply again, and outlast a second restore" {
 	bk-ledger backup first
 	replace_server

@@ -13,7 +13,6 @@ accepts_writers() {
 	[ "$(bk-ledger list -o '%l\n' | wc -l)" -eq 1 ]
 }
 
-# bats test_tags=quick
 @test "a restore brings back a fenced ledger that was deleted, and its writer stays fenced" {
 	new_cluster
 	start_bookies 2

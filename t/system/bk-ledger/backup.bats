@@ -6,7 +6,7 @@ load ../../lib/shell/common
 load ../../lib/shell/backup
 load ../../lib/shell/damage
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the local cluster's logs, positions, jobs and delayed messages come back" {
 	seq 100 >file
 	bk-ship --plain -q app file

@@ -53,7 +53,6 @@ open_ledger() {
 	open=$(sed -n '1s/^OK //p' raw.out)
 }
 
-# bats test_tags=quick
 @test "listings name an undecodable log, and list the others" {
 	corrupt_chain
 	names 76 'bad: unreadable metadata' bk-ledger list --names -o '%n '
@@ -72,7 +71,6 @@ open_ledger() {
 	bk-ledger list a
 }
 
-# bats test_tags=quick
 @test "an undecodable log does not keep the others from being changed" {
 	corrupt_chain
 	names 76 'bad: unreadable metadata' bk-ledger truncate -y --count 3 a bad z
@@ -87,7 +85,6 @@ open_ledger() {
 	[ "$output" = $'a\nz' ]
 }
 
-# bats test_tags=quick
 @test "the advice for an undecodable ledger leads to a complete backup without a dump" {
 	local remedy="bk-ledger delete --force ${ids[1]}"
 	corrupt_ledger "${ids[1]}"

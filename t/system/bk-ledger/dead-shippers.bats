@@ -60,7 +60,7 @@ has_no_record() {
 	run -66 bk-ledger cluster -n dismiss web1
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a killed shipper is named after a minute, until it is dismissed" {
 	[ "$store" = local ] || start repair bk-ledger replicate --follow
 	ship app logs/x

@@ -38,7 +38,7 @@ live_writer() {
 	start writer sh -c "exec bk-add -E 1 -W 1 -A 1 -o '%s\n' $1 <pipe 7>&-"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "logs and du include the open ledger of a live log" {
 	seq 1 9 | add app
 	bk-ledger create -E 1 -W 1 -A 1 --keep-time 30d --keep-size 1G empty
@@ -60,7 +60,7 @@ live_writer() {
 	[[ $output = *'the figures omit ledger'*$'app\t9\t9\t'* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a log keeps its entries, times and settings" {
 	seq 1 30000 | add --roll-size 50k app
 	add app </dev/null
@@ -75,7 +75,7 @@ live_writer() {
 	[ "$(bk-read -n 1 copy)" = more ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an encrypted log moves without its key, and its shipper resumes" {
 	bk-ledger keygen key
 	install -m 600 <(echo hunter2) pw
@@ -109,7 +109,7 @@ live_writer() {
 }
 
 # A writer that has crashed on another machine looks the same until its lock expires.
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an export has the acknowledged entries that the lock's owner has not confirmed" {
 	mkfifo acknowledged
 	exec 8<>acknowledged
@@ -136,7 +136,7 @@ live_writer() {
 	seq "$(wc -l <lines)" | cmp - lines
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "a truncated or damaged export is refused, and leaves nothing" {
 	local at size
 	seq 1 20 | add --roll-size 20 app
@@ -161,7 +161,7 @@ live_writer() {
 	run -74 sh -c 'bk-ledger export app >/dev/full'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an import can be repeated at any point, and overwrites no log" {
 	seq 1 20 | add --roll-size 16 app
 	ledger_count_is 2

@@ -26,7 +26,7 @@ has_no_index_nodes() {
 	grep -q -e -bk/names paths && ! grep -E -e '-bk/index(es|ing)/' paths
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "closed ledgers are indexed once they have 64 KiB, and only once" {
 	padded_lines 1 1 | bk-add app
 	run -0 bk-ledger index -v app

@@ -133,7 +133,7 @@ lock_owner() {
 	prints_nothing bk-ledger list
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "create --id accepts a 63-bit id and refuses an id in use" {
 	new_cluster
 	start_bookie b1
@@ -249,7 +249,7 @@ lock_owner() {
 	prints_nothing bk-ledger list
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "delete deletes nothing if any operand or input line is invalid" {
 	new_cluster
 	start_bookie b1
@@ -293,7 +293,7 @@ lock_owner() {
 
 count_ledgers() { bk-ledger list -o '%l\n' "$1" | wc -l; }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a retention policy is applied at each new ledger and by compact" {
 	new_cluster
 	# The bookies must not apply the limits before the commands do.
@@ -441,7 +441,7 @@ older_than() {
 	[ "$(bk-read numbers | tail -n 1)" = more ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "metrics prints the Prometheus text format, with --http as a response" {
 	new_cluster
 	start_bookie b1
@@ -461,7 +461,7 @@ older_than() {
 	bk-ledger config -J | jq -es 'length > 10'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "cluster --verify exits 0 for an intact metadata store" {
 	cluster_with_numbers
 	run -0 --separate-stderr bk-ledger cluster --verify -o '%l\n'

@@ -2,7 +2,6 @@
 # The watcher of bk-server reads ZooKeeper's messages, and ends the server only after a failed
 # write. The traces are shortened recordings; zookeeper-ensemble.bats uses real servers.
 # files: in memory
-# bats file_tags=quick
 
 load ../../lib/shell/common
 
@@ -48,16 +47,19 @@ survives() {
 	printf '%s\n' "$@" | sed 's/^@ //' | cmp - watcher.log
 }
 
+# bats test_tags=quick
 @test "the loss of the leader ends no server" {
 	survives "$following" "$lost_connection" "$severe" "$lost_leader"
 	survives "${severe//SyncThread/LearnerSender}" "$(trace java.net.SocketException LearnerSender.run)"
 }
 
+# bats test_tags=ci
 @test "a client's text ends no server, even after the loss of the leader" {
 	survives "$following" "$lost_connection" "$severe" "$lost_leader" \
 	    "$other" "${severe#@ }" "$(failed commit SyncRequestProcessor.run)"
 }
 
+# bats test_tags=quick
 @test "a failed write ends the server, even if another message precedes its trace" {
 	local method
 	for method in append commit rollLog; do
@@ -68,10 +70,12 @@ survives() {
 	ends "@ [QuorumPeer] WARN $server.SyncRequestProcessor - Got IO exception during shutdown"
 }
 
+# bats test_tags=ci
 @test "a failed snapshot ends the server" {
 	ends "@ [Snapshot Thread] ERROR $server.ZooKeeperServer - Severe unrecoverable error, exiting"
 }
 
+# bats test_tags=ci
 @test "a logger without the mark is judged by the same evidence" {
 	survives "${severe#@ }" "$lost_leader"
 	ends "${severe#@ }" "$(failed commit SyncRequestProcessor.run)"

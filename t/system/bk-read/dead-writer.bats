@@ -54,7 +54,6 @@ doubts() {
 
 has_printed() { [ "$(xargs <"$1.out")" = "$2" ]; }
 
-# bats test_tags=quick
 @test "every way of reading ends before the first entry that lacks an ack quorum" {
 	bk-add -m 'old one' app.web
 	bk-add -m other app.db

@@ -72,7 +72,6 @@ on_terminal() { script -qec "bk-read ${*@Q} $log" /dev/null </dev/null | tr -d '
 	selects '0 1' --where "k~ or |'"
 }
 
-# bats test_tags=quick
 @test "the spelling of another tool is refused, and its correction works" {
 	store_requests
 	corrects 0 --where 'user~=ann'

@@ -467,7 +467,7 @@ skip_minute() {
 	perl -e 'print pack "q2", 1, shift' $skipped 1<>reader.skips
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a cursor waits without a limit for a slow script, and says so once" {
 	local skipped=0 line
 	seq 5 | add

@@ -101,7 +101,7 @@ prints() {
 	run -64 bk-read --merge --verify app.a app.c
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "entries without a time are merged by their ledger's time, with a warning" {
 	add a 1 5
 	at 3 add-untimed b x y

@@ -83,7 +83,7 @@ store_unconfirmed() {
 	run -66 bk-read --from "$foreign" "${new%:*}"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--ready-fd reports a takeover before any input, and only a takeover" {
 	open_writer -E 1 -W 1 -A 1 log
 	store one
@@ -110,7 +110,7 @@ store_unconfirmed() {
 	[[ $output = *'descriptor 19 is not open for writing'* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the unconfirmed end of a crashed writer is printed, but reported by libbk" {
 	open_writer -E 1 -W 1 -A 1 --digest dummy log
 	store a

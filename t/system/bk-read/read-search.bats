@@ -49,7 +49,7 @@ random_lines() {
 	}'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--find and --grep select the same entries as grep" {
 	random_lines 30000 >input
 	bk-add log input

@@ -74,7 +74,7 @@ entries_of() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-c counts all logs together, and --cursor resumes each of them" {
 	local log round
 	for log in a b c; do
@@ -123,7 +123,7 @@ skip_an_hour() {
 	mv clock.new clock
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-F --wait outlasts a long outage of the bookies, and reports it once" {
 	seq 3 | add a
 	seq 4 6 | add b
@@ -188,7 +188,7 @@ has_closed_ledger() {
 	[ "$(cat reader.out)" = $'one\ntwo' ]
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "-F --wait restarts killed local bookies for all of its logs" {
 	local log
 	unset BK_CLUSTER

@@ -51,7 +51,6 @@ on_terminal() {
 	script -qec "stty cols $1; $2" /dev/null </dev/null | tr -d '\r'
 }
 
-# bats test_tags=quick
 @test "--stats prints the count, sum, minimum, mean, nearest ranks and maximum" {
 	gives '100 5050 1 50.5 50 90 99 100' {100..1}
 	gives '101 5151 1 51 51 91 100 101' {1..101}

@@ -99,7 +99,7 @@ ledger_ids() {
 	[[ $output = *'--since is in the future'* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an ambiguous time or an inverted window is a usage error" {
 	run -64 bk-read --since 01/02/2026 app
 	[[ $output = *"--since: '01/02/2026' is ambiguous: the day or the month"* ]]
@@ -187,7 +187,7 @@ ledger_ids() {
 	prints '06:00' --cursor c -c 1 app
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a follower starts at --since and ends at an entry after --until" {
 	open_writer app
 	add_at 01:00 02:00
@@ -244,7 +244,7 @@ ledger_ids() {
 	    (.[1] | keys) == ["entry", "ledger", "payload", "size"]'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "entries without a time are printed when in doubt, with one warning" {
 	ledger app 01:00
 	at 02:00 add-untimed app a b

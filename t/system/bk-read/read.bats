@@ -18,7 +18,7 @@ add() {
 	bk-add -E 2 -W 2 -A 2 "$@" "$name"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "arbitrary bytes are read back unchanged in every framing" {
 	cluster_of 2
 	local size
@@ -184,7 +184,7 @@ add() {
 	[ "$(cut -d ' ' -f 1 places | sort | tr -d '\n')" = abcdefgh ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a reader uses the other replica when a bookie is down" {
 	# Without a spare, the writer cannot replace a slow bookie.
 	cluster_of 2

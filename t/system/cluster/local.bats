@@ -50,7 +50,7 @@ count_bookies() {
 	hub-pub --lossy -m hi t
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "on-demand servers follow the setting compression none" {
 	local p
 	mkdir -p "$XDG_CONFIG_HOME/bk"
@@ -90,7 +90,7 @@ count_bookies() {
 	[ "$(bk-read t)" = $'one\ntwo' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a writer that loses all bookies says that it may wait, and restarts them" {
 	mkfifo pipe
 	bk-add -o '%s\n' t <pipe >acked 2>log 3>&- &
@@ -134,7 +134,7 @@ count_bookies() {
 	[ "$(bk-read t)" = one ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "check, replicate and show do not treat stopped on-demand bookies as lost" {
 	bk-add -m one t
 	local command p
@@ -149,7 +149,7 @@ count_bookies() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the daemons exit 73 and name a state directory that they cannot create" {
 	export XDG_STATE_HOME=/dev/null
 	run --separate-stderr -73 hub-relay
@@ -158,7 +158,7 @@ count_bookies() {
 	[[ $stderr = "bk-bookied: error: /dev/null/bk/"* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the state directory may have a long path" {
 	XDG_STATE_HOME=$dir/$(printf 'x%.0s' {1..200})
 	bk-add -m hi t
@@ -178,7 +178,7 @@ count_bookies() {
 user "* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an unusable state directory exits 78 with advice" {
 	run --separate-stderr -78 env XDG_STATE_HOME=/proc/x bk-add -m hi t
 	[[ $stderr = *"set XDG_STATE_HOME"* ]]
@@ -186,7 +186,7 @@ user "* ]]
 	run -78 env XDG_STATE_HOME="$dir/not-a-directory" bk-add -m hi t
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "before the first write, bk-read exits 66 and list prints nothing" {
 	run -66 bk-read t
 	run -0 bk-ledger list

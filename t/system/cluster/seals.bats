@@ -22,7 +22,7 @@ setup() {
 	bk-ledger keygen key >id
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "keygen creates a private key file, and unsafe or invalid ones are refused" {
 	[ "$(stat -c %a key)" = 600 ]
 	grep -q "^# key $(cat id) of " key
@@ -40,7 +40,7 @@ setup() {
 	[[ $stderr = "hub-sub: key file key:1: invalid key line"* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "encrypted entries are read in every format, and bookies store no plaintext" {
 	uncompressed
 	start_bookies 2
@@ -97,7 +97,7 @@ setup() {
 	bk-read --seal key t striped | cmp - <(cat in in)
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the rest of a batch is reported and skipped if its first entry is given up" {
 	start_bookies 2
 	seq 100 >in
@@ -127,7 +127,7 @@ setup() {
 	cmp rest in
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-f decrypts each new entry and exits when the writer closes the log" {
 	start_bookies 2
 	mkfifo pipe
@@ -144,7 +144,7 @@ setup() {
 	[ "$status" -eq 0 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a missing, wrong or unneeded key exits 77 and names the entry" {
 	start_bookies 2
 	echo secret | bk-add --seal key t

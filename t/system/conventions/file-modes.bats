@@ -2,7 +2,6 @@
 # Whatever the umask, no other user can access the keys and data that the programs store. The
 # tests walk all that the programs create, so they also check a new kind of file.
 # stores: local
-# bats file_tags=quick
 
 # shellcheck disable=SC2154 # variables of common.bash
 load ../../lib/shell/common
@@ -36,12 +35,14 @@ use_cluster() {
 	bk-ledger compact -q
 }
 
+# bats test_tags=ci
 @test "the private cluster, its backup and the keys are closed to other users" {
 	bk-ledger keygen made/seal.key
 	use_cluster
 	has_only_private_files
 }
 
+# bats test_tags=quick
 @test "the files and sockets of a server's daemons are closed to other users" {
 	local gate public_keys='f 644 * made/data/admitted?(.origin)'
 	gate=127.0.0.1:$(free_port)
@@ -68,6 +69,7 @@ ends_after_signal() {
 	! kill "${pid[listen]}" 2>/dev/null || has_ended "${pid[listen]}"
 }
 
+# bats test_tags=ci
 @test "the input that a writer could not store is closed to other users" {
 	export BK_CLUSTER=local:$dir/made/store
 	bk-ledger cluster init -q

@@ -56,7 +56,6 @@ on_terminal() {
 	[[ $output = *"with 'bk-ledger set'"* ]]
 }
 
-# bats test_tags=quick
 @test "--help names the options for framing, recovery and encryption" {
 	run -0 bk-read --help
 	[[ $output = *'-r|--framed'*--recover*--seal* ]]
@@ -115,7 +114,6 @@ on_terminal() {
 	bk-ledger show "$id" | grep -x $'created\t.*Z'
 }
 
-# bats test_tags=quick
 @test "bk-add on a terminal says that it reads no file but standard input" {
 	one_bookie
 	echo line >app.log

@@ -18,7 +18,7 @@ on_terminal() {
 	    exit [lindex [wait] 3]"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a prompt says how many ledgers, entries and bytes would be deleted" {
 	mkfifo pipe
 	exec 7<>pipe
@@ -85,7 +85,7 @@ on_terminal() {
 	bk-ledger show web | grep -x $'keep-time\t0'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a new limit also asks about the entries of a running writer" {
 	mkfifo pipe
 	exec 7<>pipe

@@ -19,7 +19,7 @@ start_daemon() {
 	await_ready "$1"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a line for one daemon overrides the plain line, wherever it stands" {
 	local bookie hub
 	bookie=127.0.0.1:$(free_port)
@@ -36,7 +36,7 @@ start_daemon() {
 	hub-pub --lossy --hub "unix:$dir/hub.socket" -m hello news
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the checks report every clash" {
 	configure 'metrics 8000' 'listen 3181' 'advertise host:3181'
 	run --separate-stderr -78 hub-relay -t

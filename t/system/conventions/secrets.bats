@@ -28,7 +28,6 @@ exposed='the file holds a secret but is accessible to all users'
 	[ -z "$output" ]
 }
 
-# bats test_tags=quick
 @test "-t warns about a TLS key that all users can read" {
 	"$top/t/lib/shell/make-cert" ca host
 	cat host.pem host.key >both.pem

@@ -7,7 +7,7 @@
 load ../../lib/shell/common
 load ../../lib/shell/programs
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a mistyped option gets a suggestion" {
 	run --separate-stderr -64 bk-add --unakced=x t
 	[ "${stderr_lines[0]}" = \
@@ -31,7 +31,7 @@ candidates() {
 	cut -f 1 <<<"$output"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "options, commands and option values are completed" {
 	[ "$(candidates bk-add --una)" = --unacked ]
 	[ "$(candidates bk-ledger boo)" = $'bookies\nbookie' ]
@@ -41,7 +41,7 @@ candidates() {
 	prints_nothing candidates bk-ledger cluster --xyzzy
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "completion tells the shell to complete a file, directory or command" {
 	local file=$'\tFILE'
 	[ "$(bk-add --complete -- numbers '')" = "$file" ]
@@ -53,7 +53,7 @@ candidates() {
 	prints_nothing bk-add --complete -- --delimiter r
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "names, ledgers, bookies and topics are completed from the given cluster" {
 	prints_nothing candidates bk-read ''
 	prints_nothing candidates hub-sub -s me ''
@@ -90,7 +90,7 @@ offers() {
 	BK_CONFIG=other bk-ledger config | grep -F /four
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a missing cluster exits 66 instead of appearing empty" {
 	local command
 	export BK_CLUSTER=local:$dir/no
@@ -112,7 +112,7 @@ offers() {
 	[ "$stderr" = "bk-ledger: config:3: widnow: unknown setting; did you mean window?" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "bk-ledger reports an unknown or misplaced command" {
 	run --separate-stderr -64 bk-ledger lsit
 	[ "$stderr" = "bk-ledger: unknown command 'lsit'; did you mean list?"$'\n'"try 'bk-ledger --help'" ]
@@ -126,7 +126,7 @@ offers() {
 	bk-ledger config -C config
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an invalid value exits 78 in a file and 64 on the command line" {
 	echo 'ensemble 0' >config
 	run --separate-stderr -78 bk-add -C config -n t </dev/null
@@ -154,7 +154,7 @@ offers() {
 	run -78 bk-bookied -t -C config
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "include reads another file, and an include cycle is an error" {
 	mkdir sub
 	echo 'include sub/more' >config

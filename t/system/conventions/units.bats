@@ -91,7 +91,6 @@ load ../../lib/shell/common
 	[[ $output = *"set --keep-size 2000B app'"*"set --keep-time 5min app'" ]]
 }
 
-# bats test_tags=quick
 @test "a home that cannot be entered has no configuration file" {
 	local home plain=()
 	((EUID)) || plain=(setpriv '--bounding-set=-dac_override,-dac_read_search')

@@ -16,7 +16,7 @@ contents() {
 	sub --peek -o '%h|%s{hex}\n' "$1" | sha256sum
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a pipe from hub-sub -J to hub-pub -J copies headers and payloads exactly" {
 	minimal_region
 	hub-pub -m '' t
@@ -29,7 +29,7 @@ contents() {
 	[ "$(contents copy)" = "$(contents t)" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "hub-pub -J copies a header whose name contains a NUL byte" {
 	minimal_region
 	# The headers are a\0"=\0, \u0000=1 and \0=\xff.
@@ -203,7 +203,7 @@ contents() {
 	run -64 hub-sub --idle-exit 1s --peek t
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--peek waits for no acknowledgements on the descriptor of --ack" {
 	minimal_region
 	publish_backlog 2

@@ -20,7 +20,7 @@ waiting() { hub-pub --list -o '%s\n' "$1" | xargs; }
 has_metric() { [ "$(metric h1 "$1")" = "$2" ]; }
 ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a delayed message is never early, keeps its headers, and holds up no other" {
 	queue
 	hub-pub --delay 400d -m distant t
@@ -39,7 +39,7 @@ ledger_bytes() { bk-ledger list -J | jq -s 'map(.length // 0) | add'; }
 	[ "$(receive 1 t)" = past ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "delayed messages can be listed and cancelled, and appear in the metrics" {
 	queue
 	[ "$(seq 11 15 | hub-pub --delay 1d -o '%i ' t)" = '1 2 3 4 5 ' ]

@@ -118,7 +118,7 @@ missing separator after %t" ]
 	[ "$(receive t 4 -o '%S ')" = "3 3 1048576 1 " ]
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "usage errors exit 64, and invalid hub addresses exit 78" {
 	run -64 hub-pub </dev/null
 	run -64 hub-pub '' </dev/null
@@ -136,7 +136,7 @@ missing separator after %t" ]
 	done
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "-n counts the messages without starting a hub" {
 	run -0 hub-pub -n -i '%t %s' < <(seq 1 10 | sed 's/^/t /')
 	[ "${lines[0]}" = "messages 10" ]

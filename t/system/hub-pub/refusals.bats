@@ -21,7 +21,7 @@ refuses_plain() {
 	[[ $output = *"$1: the topic's subscriptions accept only encrypted messages"*--seal* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a message that nobody would get is refused, and leaves no trace" {
 	one_shard
 	seq 20000 >in
@@ -143,7 +143,7 @@ leaves_unread() {
 	[ "$(hub-pub -m x -o %i t)" = 2 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a topic refuses unsealed messages while all its subscriptions are sealed" {
 	sealed_queue t
 	refuses_plain t

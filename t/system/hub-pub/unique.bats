@@ -16,7 +16,7 @@ queue() {
 
 stored() { timeout 120 hub-sub -s x --drain orders | xargs; }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a repeat stores nothing and gets the first id, also after a failover" {
 	queue
 	hub-pub -m plain orders

@@ -51,7 +51,7 @@ backlogs_are() {
 	[[ $(bk-ledger status) = *'; dead letters: 1;'* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "status names the backlog with the most bytes, not the most messages" {
 	minimal_region
 	hub-sub -s many -c 0 short

@@ -27,7 +27,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	grep -q 'topic t: skipping message ids .* are lost' h1.log
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a publisher reports a damaged shard and continues; ids are not reused" {
 	one_shard
 	hub-sub -s a -c 0 t other
@@ -88,7 +88,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	[ "$(timeout 60 hub-sub -s a --attach -c 1 -o %i NEWEST)" = 1 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a snapshot that lost its last piece leaves the count of subscriptions right" {
 	one_shard
 	# The names fill more than one piece of the only snapshot.
@@ -233,7 +233,7 @@ SECOND_INDEX='\x01\0\0\0\0\0\0\x02\0\0\0\x01\0\0\0.\0\0..\0[\x10-\x20]'
 	grep -q 'region fra: .* entries were lost' ams-h1.log
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "damaged shard metadata is reported to clients, and --wipe removes it" {
 	one_shard
 	hub-pub --lossy -m one t

@@ -20,7 +20,7 @@ has_shards() {
 # lists_exactly: the list, without the times, equals the file "expected".
 lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort expected); }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the list has the lag, oldest message and state of every kind of subscription" {
 	local second
 	region 2
@@ -100,7 +100,7 @@ lists_exactly() { list | cut -f 1-3,5,6 | tr '\t' ' ' | sort | cmp -s - <(sort e
 	    grep -qF '\x1b[2J'
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "a retention rule is shown in the form that --keep accepts" {
 	local rule
 	region 1

@@ -22,7 +22,7 @@ is_forgotten() {
 	    topics=$(hub-relay --list topics) && [[ $topics != *"$1"* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "after a loss, a topic gets no messages of a later topic that reused its number" {
 	one_shard
 	hub-sub -s a -c 0 earlier
@@ -45,7 +45,7 @@ is_forgotten() {
 	timeout 60 hub-sub -s lost+found --peek lost+found.0.0 | grep -x foreign
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a seek across a lost index finds retained messages, but none of a deleted topic" {
 	one_shard
 	hub-pub --lossy -m foreign earlier

@@ -61,7 +61,7 @@ consume() {
 	holds_less_than 50000
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "bk-ledger compact starts the local hub to free expired messages" {
 	hub-pub --keep 1 t
 	lines | head -n 2000 | hub-pub t
@@ -76,7 +76,7 @@ consume() {
 	[ -z "$(said)" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a hub frees the space of a read-only bookie while it writes to the other two" {
 	new_cluster
 	start_bookies 3
@@ -106,7 +106,7 @@ is_deleted() {
 	! grep -qx "$1" ledgers
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the next owner of a shard deletes the ledgers that a killed hub left behind" {
 	local left unknown
 	backlog --shards 1

@@ -103,7 +103,7 @@ read_once() {
 	lag_is 98
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the whole output of -c, and single messages, count at once" {
 	minimal_region
 	publish_backlog 100

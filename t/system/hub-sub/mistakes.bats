@@ -20,7 +20,7 @@ setup() {
 sub() { timeout 60 hub-sub "$@"; }
 topics() { hub-relay --list topics | sort | xargs; }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "hub-pub stores nothing if a later input file is missing or is a directory" {
 	sub -s x -c 0 t
 	seq 3 >one
@@ -30,7 +30,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 	[ "$(sub -s x --lag t)" -eq 0 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "hub-pub -i keeps byte order marks and CRs out of topics, and in bodies" {
 	sub -s x -c 0 eu
 	printf '%s\r\n' "${bom}eu,1" "${bom}eu,2" | hub-pub -i '%t,%s'
@@ -71,7 +71,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 	prints_nothing hub-relay --list topics
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "hub-sub changes no subscription if one topic is refused" {
 	sub -s x -c 0 a --match 'p.*'
 	hub-pub -m 1 a
@@ -86,7 +86,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 	[ "$(hub-relay --list subscriptions | cut -f 1,3 | xargs)" = "p.* - a 1" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--unsubscribe reports a missing subscription and removes the others" {
 	sub -s x -c 0 a b c d
 	run -64 sub -s x -y --unsubscribe a 30d
@@ -101,7 +101,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 	prints_nothing hub-relay --list subscriptions
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "removing a pattern names exactly the subscriptions that it removes" {
 	sub -s x -c 0 o.named
 	sub -s x -c 0 --match 'o.*' --match 'o.k*'
@@ -130,7 +130,7 @@ topics() { hub-relay --list topics | sort | xargs; }
 	[ "$(topics)" = p.5 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "skipping a backlog, lowering retention and deleting say what is lost" {
 	sub -s x -c 0 t
 	hub-pub --keep 7d t

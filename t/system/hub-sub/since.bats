@@ -106,7 +106,7 @@ tick() {
 	run -64 sub --since 1h --seek start a.1
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--since warns only if messages of the period may have been removed" {
 	local when
 	one_hub

@@ -126,7 +126,7 @@ connect_tcp() {
 	[ "$(cat standby.out)" = last ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a stalled consumer reattaches after a hub restart and a shard move" {
 	minimal_region
 	stall_consumer
@@ -241,7 +241,7 @@ connect_tcp() {
 	grep -qx '12\|21' ran
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "dead letters get a durable subscription that survives a hub restart" {
 	minimal_region
 	publish_backlog 50

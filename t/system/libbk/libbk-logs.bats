@@ -15,7 +15,7 @@ setup() {
 	start_bookies 3
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a ledger is written, followed, recovered and deleted" {
 	libbk_log ledger
 }
@@ -25,18 +25,18 @@ setup() {
 	libbk_log truncation
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the descriptors report completions and entries" {
 	libbk_log descriptors
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a wrong argument or setting gets an error text, and nothing is printed" {
 	run -0 libbk_log mistakes
 	[ -z "$output" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the library and the tools share encrypted logs" {
 	echo "bk-seal-1 $(printf '%064d' 1)" | install -m 600 /dev/stdin key
 	bk-add --seal key -m tool secret
@@ -44,7 +44,7 @@ setup() {
 	[ "$(bk-read --seal key secret)" = $'tool\nlibrary' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the log agrees with every outcome while writers take it over" {
 	for seed in 1 2 3; do
 		libbk_race "$seed"
@@ -69,7 +69,7 @@ setup() {
 	run -1 grep -x after lines
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a forked child cannot use the parent's handles, but can connect again" {
 	libbk_process fork
 	[ "$(bk-read log other)" = $'before\nafter\nchild' ]

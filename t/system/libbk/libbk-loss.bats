@@ -12,7 +12,7 @@ mark_gaps() {
 	awk 'NR > 1 && $1 != last + 1 { print "lost" } { print last = $1 }'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a stream reports each gap between the entries around it" {
 	single_copy_cluster
 	numbered 1 3000 | bk-add log
@@ -24,7 +24,7 @@ mark_gaps() {
 	libbk_log gaps | cmp - expected
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a subscription reports each gap between the messages around it" {
 	one_shard
 	hub-sub -s me -c 0 t

@@ -43,7 +43,6 @@ fail_in_turn() {
 	[ -z "$(comm -23 acknowledged stored)" ]
 }
 
-# bats test_tags=quick
 @test "a program that runs out of memory prints one message and exits 71" {
 	seq 100000 >texts
 	run -71 env LD_PRELOAD="$failing_heap" FAIL_SIZE=300000 bk-read --find-from texts log

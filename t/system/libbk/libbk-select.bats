@@ -34,7 +34,7 @@ agrees() {
 		${4:+seal $4}" >got && diff expected got
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "since and last agree with bk-read if times step back and the last ledger is open" {
 	local day last
 	dated 1 2 | bk-add --line-time log
@@ -117,7 +117,7 @@ agrees() {
 	run -7 libbk_select read missing 'last 1'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "logs are listed in order, with or without a pattern" {
 	local name
 	prints_nothing libbk_select list

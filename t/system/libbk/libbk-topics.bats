@@ -40,7 +40,7 @@ exchanges_headers() {
 	cmp expected got
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a message has the same headers and details in the library and in the commands" {
 	exchanges_headers
 }
@@ -77,7 +77,7 @@ exchanges_headers() {
 	timeout 300 libbk_message tries 't*'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the window that hub-sub has left does not stall the application" {
 	local topic
 	hub-sub -s me -c 0 --match 't*'
@@ -160,7 +160,7 @@ exchanges_headers() {
 	[ "$(libbk_message lag 'p.*')" -eq 0 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a receipt acknowledges the earlier messages of all topics, and no later one" {
 	libbk_message receipts
 }

@@ -30,7 +30,7 @@ reasons() {
 	sub -s dead-letter --peek -J dead | jq -r '.headers["dead-reason"]'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "failures count as tries, and handing back or closing does not" {
 	one_shard
 	queue one

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Keeps the manual short enough for one person to read.
-# bats file_tags=quick
+# bats file_tags=ci
 
 # shellcheck disable=SC2154 # variables of common.bash
 load ../../lib/shell/common

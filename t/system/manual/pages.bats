@@ -27,7 +27,6 @@ run_block() {
 	[ "$(cat reader.out)" = "$(seq 11 21)" ]
 }
 
-# bats test_tags=quick
 @test "bk-read(1) example: --cursor reads only the new entries" {
 	printf 'an ERROR\n  at main\nanother ERROR\n' | bk-add -q --multiline='^\S' app
 	run_block bk-read.1 2
@@ -45,7 +44,6 @@ run_block() {
 	[ "$output" = file ]
 }
 
-# bats test_tags=quick
 @test "bk-read(1) example: --since prints the recent entries with their times" {
 	bk-add -q -m first setup
 	with_clock -1h bk-add -m old app
@@ -71,7 +69,6 @@ run_block() {
 	grep -q ^app printed
 }
 
-# bats test_tags=quick
 @test "bk-ledger(1) example: only logs whose writer was killed are closed" {
 	local name
 	for name in killed alive; do
@@ -180,7 +177,6 @@ make_old() {
 	bk-read app | cmp - app.log
 }
 
-# bats test_tags=quick
 @test "bk-ship(1) example: -F ships a file that appears later" {
 	mkdir logs
 	page_block bk-ship.1 2 | commands | sed 's/^/exec /' >script
@@ -272,7 +268,6 @@ subscribed() {
 	hub-sub -s x -c 0 "$1"
 }
 
-# bats test_tags=quick
 @test "hub-pub(1) examples: plain publishing, -i, --probe and --unacked work" {
 	has_blocks hub-pub.1 4
 	subscribed orders
@@ -338,7 +333,6 @@ run_until() {
 	run -66 hub-sub -s audit --lag orders.new
 }
 
-# bats test_tags=quick
 @test "hub-sub(1) examples: dead letters are stored, listed, processed and discarded" {
 	hub-sub -s billing -c 0 orders
 	seq 1 3 | hub-pub orders

@@ -174,7 +174,7 @@ ships_by_default() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "bk-ship counts each undated request of a container, even after a run that joined them" {
 	local all file
 	write "1 out F $dated" '1 out F status=502 n=0'

@@ -8,7 +8,7 @@ load ../../../lib/shell/common
 load ../../../lib/shell/rotation
 load ../../../lib/shell/history
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an import stores files of every format once, oldest first, even after they expire" {
 	make_history 100
 	run -0 bk-ship --plain -n log "$file"

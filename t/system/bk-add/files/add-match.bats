@@ -52,7 +52,7 @@ is_quiet() {
 	[ "$(wc -l <calls)" -lt 50 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-F ships present and future files, also in future directories" {
 	local host=${HOSTNAME//./_}
 	mkdir logs/web
@@ -80,7 +80,7 @@ is_quiet() {
 	wait_until 60 has a.out.log 1
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "every file gets a valid log of its own, whatever its name and content" {
 	local long name
 	long=$(printf 'x%.0s' {1..230})
@@ -130,7 +130,7 @@ is_quiet() {
 	[ "$(logs)" = a.app.log ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a dated file that was created and compressed between two runs is stored once" {
 	echo 1 >logs/d-2026-11-01.log
 	echo a >logs/app.log
@@ -215,7 +215,7 @@ is_quiet() {
 	[ "$(logs)" = 'a.app.log a.app.log.other' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a log that is busy or refuses its shipper does not stop the others" {
 	echo secret >password
 	chmod 600 password
@@ -249,7 +249,7 @@ is_quiet() {
 	wait_until 60 has a.job.log 1 2 3
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the files of a logger that counts upwards are stored once, in order" {
 	echo 1 >logs/app.log
 	resume 'logs/*'
@@ -506,7 +506,7 @@ tick() {
 	has a.b.out.log ancient 1 2
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-n -v accounts for each matching file" {
 	seq 3 >logs/app.log
 	resume 'logs/*'
@@ -570,7 +570,7 @@ limits() {
 	run -64 bk-add --keep-time 1h -m 1 7
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "bk-ledger's set, logs, du and delete select logs with --match" {
 	local name command
 	for name in a.1 a.2 b c; do
@@ -657,7 +657,7 @@ calls() {
 	    '120 1 2 3 4' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-n prints the bytes that are not stored, and changes nothing" {
 	local before
 	printf '1\n22\n' >logs/app.log

@@ -24,7 +24,7 @@ has_sorted() {
 	has 5
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the files of other programs are not stored, however similar" {
 	file=logs/web1.log
 	printf 'header\n' | tee "$file" logs/web2.log >logs/web1-9.log
@@ -47,7 +47,7 @@ has_sorted() {
 	[ "$(bk-read log | xargs)" = 'header 1 2 3' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--rotated names a directory or the files themselves" {
 	mkdir logs/old
 	echo 1 >"$file"
@@ -85,7 +85,7 @@ has_sorted() {
 	has 9020
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a file that lost most of its lines repeats none, even after a rotation" {
 	seq 20 >"$file"
 	resume
@@ -123,7 +123,7 @@ has_sorted() {
 	has 900003
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a run on a rotated file stores only what the log lacks" {
 	seq 2 >"$file"
 	resume
@@ -138,7 +138,7 @@ has_sorted() {
 	has 5
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-F repeats no line of a mirrored or edited file" {
 	seq 100 >"$file"
 	start w bk-ship --plain -F log "$file"
@@ -172,7 +172,7 @@ has_sorted() {
 	bk-read log | grep -vx id | sort -n | cmp - <(seq 16)
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a later file with the same long header is not taken for a shortened file" {
 	seq -f 'column %g' 120 >header
 	(cat header && echo 1) >"$file"
@@ -190,7 +190,7 @@ has_sorted() {
 	bk-read log | cmp - <(for n in 1 2 3; do cat header - <<<"$n"; done)
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "rotated files are stored even if the last known file has expired" {
 	echo 1 >"$file"
 	resume

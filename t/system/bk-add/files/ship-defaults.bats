@@ -23,7 +23,7 @@ write_trace() {
 }
 joined='2020-03-01T10:00:00Z failed+Error: x+  at a|2020-03-01T10:00:01Z next|'
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a new log gets the history, the times and whole traces, and runs share a ledger" {
 	write_trace | older app.log.1.gz 1 gzip
 	echo '2020-03-02T10:00:00Z live' >"$file"

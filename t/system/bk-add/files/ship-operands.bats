@@ -31,7 +31,7 @@ refuses() {
 	prints_nothing contents
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a quoted and an unquoted pattern give the same logs, with their rotated versions" {
 	local expected='q.a.log: 1 2 3 q.b.log: 4'
 	echo 1 | older a.log.2.gz 2 gzip

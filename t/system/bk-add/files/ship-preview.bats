@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
 # What --omit and --mask do to a file, as bk-ship --preview shows it without a cluster.
-# bats file_tags=quick
 # sanitizers
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
@@ -20,6 +19,7 @@ previews() {
 	printf "$2" | cmp - output || fail "unexpected preview: $(cat -v output)"
 }
 
+# bats test_tags=quick
 @test "the preview counts the entries of each rule, and keeps a stack trace with its line" {
 	local t='2026-01-01 10:00:00'
 	previews "$t ping\n$t token=ab token=c\n$t ping\n\tat A.b(A.java:1) token=d\n$t ok\n" \
@@ -36,6 +36,7 @@ previews() {
 	[ ! -e absent ]
 }
 
+# bats test_tags=ci
 @test "each mask sees each unmasked line, whatever its bytes" {
 	previews 'token=ab\n' '********\n' --mask 'token=' --mask "$token"
 	previews 'axxb\n\n' 'a**b\n\n' --mask 'x*'
@@ -46,33 +47,39 @@ previews() {
 	previews 'ping\nk=a\nb\0ping\0' 'ping\nk=*\nb\0' -0 --mask 'k=\K[^&]+' --omit ping
 }
 
+# bats test_tags=ci
 @test "a rule finds a line that lacks the last letter of its expression" {
 	previews 'PING\nKEY\nab\nok\n' '***\n**\nok\n' --omit '(?i)ping' --mask '(?i:key)' --mask 'abc?|xyz'
 }
 
+# bats test_tags=quick
 @test "a class of one letter's two cases matches both" {
 	previews 'pin=1\nPIN=2\nok\nOK\nx\n' 'pin=*\nPIN=*\nx\n' \
 	    --mask '[Pp][Ii][Nn]\W\K\d+' --omit '[oO][kK]'
 }
 
+# bats test_tags=ci
 @test "each of a container's lines is judged by its own decoded text" {
 	local a='{"log":"2026-01-01 10:00:00 ' z='\\n","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
 	previews "${a}ok$z${a}\\\\u0070ing$z${a}token\\\\u003da$z${a}ok$z${a}ping$z${a}token=b$z" \
 	    "${a}ok$z${a}token\\\\u003d*$z${a}ok$z${a}token=*$z" --container --omit ping --mask "$token"
 }
 
+# bats test_tags=ci
 @test "an expression with a non-ASCII character or a property matches characters" {
 	previews 'Ключ=яд x\n' 'Ключ=**** x\n' --mask '(?i)ключ=\K\w+'
 	previews 'é\nö\nk=Jü\n' 'é\nk=***\n' --omit '[äö]' --mask 'k=\K\p{L}+'
 	previews 'é=a\377b c\n' 'é=*** c\n' --mask 'é=\K\S+'
 }
 
+# bats test_tags=ci
 @test "the attributes of Docker's envelope are masked" {
 	local start='{"log":"a\\n","stream":"stdout","attrs":{"A":"b","URL":"?token='
 	local end='\\""},"time":"2026-01-01T10:00:00Z"}\n'
 	previews "${start}ab$end" "$start**$end" --container --mask "$token"
 }
 
+# bats test_tags=quick
 @test "an envelope's other strings are masked, and so is the text that follows it" {
 	local own='"log":"a\\n","stream":"stdout","time":"2026-01-01T10:00:00Z"' line
 	for line in "{$own,"'"url":"?token=@"}' '{"url":"?token\\u003d@",'"$own}" \
@@ -83,6 +90,7 @@ previews() {
 	    --mask 'stdout|2026|url'
 }
 
+# bats test_tags=quick
 @test "the parts of a container's line are one line, and its envelopes stay valid" {
 	local out='2026-01-01T10:00:00Z stdout' err='2026-01-01T10:00:00Z stderr'
 	local end='","stream":"stdout","time":"2026-01-01T10:00:00Z"}\n'
@@ -97,6 +105,7 @@ previews() {
 	grep -q 'withholding the last line' errors
 }
 
+# bats test_tags=quick
 @test "an oversized line is never omitted, and is masked on each side of the cut" {
 	perl -e 'print "ping", "x" x 6000000, "\nnext\n"' >input
 	bk-ship --preview --omit 'ping|x' --mask "$token" input >output
@@ -104,6 +113,7 @@ previews() {
 	[ "$(tr -cd '*' <output | wc -c)" = 2048 ]
 }
 
+# bats test_tags=quick
 @test "a failing expression masks the whole line, and no diagnostic quotes an expression" {
 	local line=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaa-b costly='(*NO_JIT)(*LIMIT_MATCH=100)^c|(a+)+b'
 	previews "c$line\nok\n$line\n" "${line//?/*}*\nok\n${line//?/*}\n" --mask "$costly"

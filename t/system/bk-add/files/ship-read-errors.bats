@@ -3,12 +3,12 @@
 # t/unit/add/search_faults.c and t/unit/add/archive_end.c test the parts.
 # stores: local
 # files: in memory
-# bats file_tags=quick
 
 # shellcheck disable=SC2154 # variables of bats and common.bash
 load ../../../lib/shell/common
 load ../../../lib/shell/rotation
 
+# bats test_tags=ci
 @test "no failed transaction of the metadata store repeats or omits a line" {
 	local n failures=0
 	seq 2 | gzip >"$file.1.gz"
@@ -27,6 +27,7 @@ load ../../../lib/shell/rotation
 	((failures > 3))
 }
 
+# bats test_tags=quick
 @test "an archive that is cut off is reported" {
 	echo 1 >"$file"
 	bk-ship log "$file"
@@ -46,6 +47,7 @@ unprivileged() {
 	"$@"
 }
 
+# bats test_tags=quick
 @test "a rotated file that cannot be read is stored by a later run" {
 	echo 1 >"$file"
 	bk-ship log "$file"

@@ -99,7 +99,6 @@ repeat_job() {
 	[ "$(count log)" -eq 401 ]
 }
 
-# bats test_tags=quick
 @test "one copy of a file that has only its header causes no warning" {
 	echo header >"$file"
 	resume
@@ -121,7 +120,6 @@ repeat_job() {
 	[[ $output = *'only a header identifies'* ]]
 }
 
-# bats test_tags=quick
 @test "a pattern does not import a rotated file that has its own log" {
 	seq 10 >"$file"
 	rotate_to app.log.2 11

@@ -41,7 +41,7 @@ starts_on_empty_disk() {
 	starts_on_empty_disk
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "damage that a running bookie reports is accepted, but only by a later command" {
 	stop b1
 	start_bookie b1 --id b1

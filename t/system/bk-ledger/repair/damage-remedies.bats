@@ -36,7 +36,7 @@ one_bad_copy() {
 	[[ $output = "bk-read: ledger $id entr"*": bookie $b1: storage error" ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "replicate --deep repairs a copy that --check and --scrub report" {
 	one_bad_copy
 	stop b1
@@ -49,7 +49,7 @@ one_bad_copy() {
 	bk-read --bookie "$b1" log | cmp - <(numbered 1 500)
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a bookie with a damaged disk can be retired" {
 	one_bad_copy
 	start_bookie b3
@@ -79,7 +79,7 @@ one_bad_copy() {
 	[[ $output == *"ledger $id entry 0: "* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--lose-entries gives up only the entries that are damaged in every copy" {
 	one_bad_copy
 	corrupt b2 'line0000250|line0000450'
@@ -118,7 +118,7 @@ metadata_paths() {
 	chain=-bk/chains/$(awk '$1 == "chain" { print $2 }' saved)
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "load replaces damaged metadata of a ledger and of a named log" {
 	single_copy_cluster
 	seq 10 | bk-add log
@@ -134,7 +134,7 @@ metadata_paths() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "delete --force removes a ledger and a named log with damaged metadata" {
 	single_copy_cluster
 	seq 10 | bk-add log
@@ -152,7 +152,7 @@ metadata_paths() {
 	[ "$(bk-read log)" = new ]
 }
 
-# bats test_tags=store:local,quick
+# bats test_tags=store:local,ci
 @test "corrupt ledger metadata in the embedded store is restored from a dump" {
 	single_copy_cluster
 	seq 10 | bk-add log

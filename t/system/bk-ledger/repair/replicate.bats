@@ -194,7 +194,7 @@ bytes_written() {
 	bk-ledger check x
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "replicate closes and repairs a dead writer's ledger after --grace" {
 	start_cluster 4
 	mkfifo pipe
@@ -323,7 +323,7 @@ bytes_written() {
 	bk-ledger check --deep
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--rename gives a bookie a new id and keeps its replicas" {
 	start_cluster 3
 	seq 500 | bk-add -E 3 -W 3 -A 3 numbers
@@ -379,7 +379,7 @@ bytes_written() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "check reports replicas that share a rack, and replicate moves one" {
 	for n in 1 2; do launch_bookie b$n --rack /one; done
 	for n in 1 2; do await_ready b$n; done

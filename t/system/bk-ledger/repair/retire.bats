@@ -121,7 +121,7 @@ is_refused() {
 	bk-ledger check --deep
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a bookie that outlives its retirement stays read-only" {
 	start_bookies 4
 	bk-ledger dump >backup
@@ -193,7 +193,7 @@ is_back_in_service() {
 	[ "$(bk-read app | xargs)" = 'one two' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a signal cancels the retirement" {
 	start_blocked_retirement
 	stop retire
@@ -254,7 +254,7 @@ writer_has_survived() {
 	bk-ledger check --deep
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an idle writer survives retirements, even if its ledger is empty" {
 	start_idle_writer --keep-count 5
 	start_bookie b3 7>&-

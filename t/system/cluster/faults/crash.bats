@@ -49,7 +49,7 @@ kill_once() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "no entry is lost when all bookies are killed and restarted" {
 	new_cluster
 	start_bookies 3

@@ -29,7 +29,7 @@ begin_load_with_spares() {
 	wait_until 60 has_bookies $((3 + $1))
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a killed bookie is replaced by a spare, and no add fails" {
 	begin_load_with_spares 1 one -E 3 -W 3 -A 2
 	stop b1 KILL
@@ -105,7 +105,7 @@ begin_load_with_spares() {
 	check_log readonly
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a writer that was fenced while suspended acknowledges nothing more and exits 77" {
 	start_bookies 3
 	wait_until 60 has_bookies 3

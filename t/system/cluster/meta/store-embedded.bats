@@ -106,7 +106,7 @@ edit_pages() {
 		unpack "x16 S" . ($lower - 16) / 2 : ();' -e "$1" cluster/data.mdb
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a corrupt branch page does not hide the cluster or its ledgers" {
 	tree-check "$BK_CLUSTER" create 100 >ids
 	# Only a search uses the keys of a branch page. A scan finds every node.
@@ -153,7 +153,7 @@ edit_pages() {
 	cmp before cluster/data.mdb
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a session record that is out of order does not hang a command" {
 	start_bookie b1
 	stop b1 KILL
@@ -228,7 +228,7 @@ edit_pages() {
 	run -76 bk-ledger list
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "corruption that crashes LMDB is reported, and a dump restores the store" {
 	start_bookies 2
 	seq 1000 | bk-add -E 2 -W 2 -A 2 numbers

@@ -20,7 +20,7 @@ last_line_is() {
 	[ "$(tail -n 1 "$1")" = "$2" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "every metadata operation works for a single client" {
 	new_tree bare
 	[ "$store" = local ] || cluster=zk://$ZK/ledgers
@@ -57,7 +57,7 @@ last_line_is() {
 	[ "$(tree-check "$cluster" keys 0)" -eq 40 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a watcher sees bookies register and disappear" {
 	new_tree initialized
 	start watcher tree-check "$cluster" follow 4

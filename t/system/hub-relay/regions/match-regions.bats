@@ -24,7 +24,7 @@ probe() {
 
 has_received_all() { grep -vx a.probe live.out | sort | cmp -s - expected; }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a stored pattern keeps the topics that are first published in another region" {
 	two_regions
 	start_region_hub ams h1 --peer "fra=$fra"
@@ -41,7 +41,7 @@ has_received_all() { grep -vx a.probe live.out | sort | cmp -s - expected; }
 	run -1 grep -x b.1 listed
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "without -s, a pattern gets the topics that are first published in another region" {
 	two_regions
 	start_region_hub ams h1 --peer "fra=$fra" --shards 1

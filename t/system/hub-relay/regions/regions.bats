@@ -87,7 +87,7 @@ is_unlinked() {
 		>/dev/null
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "SIGHUP applies a region's new address, and disconnects a region with a wrong key" {
 	two_regions
 	for region in ams fra; do
@@ -149,7 +149,7 @@ is_linked_except_one_shard() {
 	hub-relay -t --listen 4080 --region ams --peer fra=tcp://a:1,unix:b --peer lhr=tcp://a:1
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a hub reports a remote region with another shard count or an unknown host" {
 	two_regions
 	start_region_hub ams h1 --peer "fra=$fra"
@@ -178,7 +178,7 @@ fake_apache_hub() {
 	    }' "$1"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "replication switches protocol when a region replaces Apache Hedwig with hub-relay" {
 	two_regions
 	start apache fake_apache_hub "${port[fra-h1]}"
@@ -280,7 +280,7 @@ fra new from fra
 fra old from fra" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "subscribers that stay running during a restore receive all new messages" {
 	create_regions ams
 	start_ams() {

@@ -23,7 +23,7 @@ limit_of() {
 	sub --list -J | jq -r --arg topic "$1" 'select(.topic == $topic) | .per_topic'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--per-topic rejects options that contradict it" {
 	run -64 hub-sub -s x --per-topic 2 t -- true
 	run -64 hub-sub --per-topic 2 -c 0 t
@@ -101,7 +101,7 @@ limit_of() {
 	[ "$(limit_of 'c.*') $(limit_of c.old) $(limit_of c.new)" = '4 4 4' ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a topic's own limit survives the start of a pattern's workers" {
 	minimal_region
 	sub -s x -c 0 --match 'c.*'

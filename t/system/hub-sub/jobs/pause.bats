@@ -21,7 +21,7 @@ paused_topics() {
 	sub --list -J | jq -r 'select(.paused) | .topic' | sort | paste -sd' '
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--pause and --resume reject bad command lines" {
 	run -64 hub-sub --pause t
 	run -64 hub-sub --resume t

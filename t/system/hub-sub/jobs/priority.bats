@@ -18,7 +18,6 @@ runs_are() {
 	[ "$(uniq -c ran | xargs)" = "$1" ] || fail "$(uniq -c ran | xargs)"
 }
 
-# bats test_tags=quick
 @test "--priority rejects options that give it no order" {
 	run -64 hub-sub -s x --priority a b -- true
 	[[ $output = *'--priority needs --shared'* ]]
@@ -33,7 +32,6 @@ runs_are() {
 	[[ $output = *'t100: at most 100 topics'* ]]
 }
 
-# bats test_tags=quick
 @test "the manual's example runs no bulk job before the urgent ones" {
 	local topic
 	minimal_region

@@ -49,7 +49,7 @@ has_two_owners() {
 	[ "$(sub -s x --shared -c 1 t--shared)" = last ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "only a backward seek repeats finished jobs" {
 	minimal_region
 	hub-pub --keep 10 t
@@ -76,7 +76,7 @@ has_two_owners() {
 	[ "$(sub -s x --shared --seek start --drain t)" = 1 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a retry does not wait for a clock that was set back" {
 	minimal_region
 	publish_backlog 1
@@ -133,7 +133,7 @@ has_two_owners() {
 	ran_is "1 1,$(seq -f '%g 2' 2 10 | paste -sd,)"
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a reader of --ack=fd hands messages back, with the same limits on tries" {
 	minimal_region
 	local mode
@@ -231,7 +231,7 @@ with_reader() {
 	done
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a shutdown or a takeover that cuts a try short does not count it" {
 	minimal_region
 	publish_backlog 1
@@ -320,7 +320,7 @@ connections_to() {
 	[ "$status" -eq 0 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a dead letter is set aside once and kept, whatever patterns match its topic" {
 	minimal_region
 	local name

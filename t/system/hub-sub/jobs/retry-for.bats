@@ -39,7 +39,7 @@ jobs_are() { [ "$(sub -s x --list -o '%i %e %d\n' t | paste -sd,)" = "$1" ]; }
 	[[ $output == *'option --retry-delay'* ]]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the time counts from the first try, across restarts, and again after --requeue" {
 	with_own_clock one_shard
 	publish_backlog 1
@@ -194,7 +194,7 @@ jobs_are() { [ "$(sub -s x --list -o '%i %e %d\n' t | paste -sd,)" = "$1" ]; }
 	prints_nothing awk '$2 - $1 < 4000 - 5' letters
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an explicit --retry-delay outlasts the consumer and the hub" {
 	one_shard
 	local mode id=0

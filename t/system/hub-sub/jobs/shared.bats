@@ -108,7 +108,7 @@ all_topics_consumed() {
 	[ "$(sub -s x --lag t)" -gt 0 ]
 }
 
-# bats test_tags=memcheck,quick
+# bats test_tags=memcheck,ci
 @test "a dead worker's message goes to another with a higher delivery count" {
 	minimal_region
 	sub -s x -c 0 t
@@ -124,7 +124,7 @@ all_topics_consumed() {
 	wait_until 60 lag_is 0
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "the delivery count includes only the deliveries to workers" {
 	minimal_region
 	publish_backlog 3
@@ -155,7 +155,7 @@ all_topics_consumed() {
 	has_lines 100101 a.out b.out
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "-c takes exactly its count, and --ack=fd acknowledges single messages" {
 	minimal_region
 	sub -s x -c 0 t
@@ -198,7 +198,7 @@ all_topics_consumed() {
 	[ "$status" -eq 66 ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "workers have one filter and one position, which only --force changes" {
 	minimal_region
 	start a hub-sub -s x --shared --where k=1 t
@@ -224,7 +224,7 @@ all_topics_consumed() {
 	wait_until 60 grep -qx last standby.out
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "workers share a pattern, including topics that are created later" {
 	minimal_region
 	sub -s x -c 0 --match 't*'
@@ -240,13 +240,13 @@ has_numbers() {
 	[ "$(cat a.out b.out | grep -cv ping)" -ge "$1" ]
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "--shared rejects options that contradict it" {
 	run -64 hub-sub --shared t
 	run -64 hub-sub -s x --shared --ack=none t
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a worker returns a message that it cannot decrypt" {
 	minimal_region
 	bk-ledger keygen key

@@ -44,7 +44,7 @@ steers_failed_jobs() {
 	ran_is '1 1,2 1,2 2,2 3,3 1'
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "an operator lists, runs and skips the failed jobs of a worker" {
 	steers_failed_jobs --shared
 }
@@ -138,7 +138,7 @@ steers_failed_jobs() {
 	prints_nothing sub -s x --list t u
 }
 
-# bats test_tags=quick
+# bats test_tags=ci
 @test "a requeued job goes only to the subscription that failed it, with fresh tries" {
 	minimal_region
 	hub-pub --keep 1d t
