@@ -26,8 +26,8 @@ struct chain_name {
  * filled on first use. */
 static struct {
 	bool read;
-	/* True if the id of some named log could not be read. An id that is
-	 * missing from this cache may then still belong to a log. */
+	/* True if the list of logs or the id of a log could not be read. An id
+	 * that is missing from this cache may then still belong to a log. */
 	bool unsure;
 	enum bk_status listed; /* The result of listing the logs. */
 	struct chain_name *all;
@@ -48,11 +48,12 @@ read_names(struct bk_runtime *s)
 	enum bk_status status = bk_named_logs_list(&s->client, &list);
 
 	names.read = true;
-	if (status == BK_OK)
-		names.all = xcalloc(list.nchildren + 1, sizeof(*names.all));
-	if ((names.listed = status) != BK_OK)
+	if ((names.listed = status) != BK_OK) {
 		(void)bk_runtime_fail(status, "cannot list the named logs");
-	names.unsure = false;
+		names.unsure = true;
+		return;
+	}
+	names.all = xcalloc(list.nchildren + 1, sizeof(*names.all));
 	for (; names.n < list.nchildren; names.n++) {
 		struct chain_name *of = &names.all[names.n];
 

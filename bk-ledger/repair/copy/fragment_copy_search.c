@@ -53,10 +53,8 @@ copy_search(struct fragment_copy *p)
 	    .delays = c->delays};
 	if ((status = replica_search_run(&p->search)) != BK_OK)
 		copy_fail(p, status);
-	else
-		p->unlisted =
-		    xcalloc(p->search.ncopies + 1, sizeof(*p->unlisted));
-	for (size_t i = 0; i < p->search.ncopies; i++)
+	p->unlisted = xcalloc(p->search.ncopies + 1, sizeof(*p->unlisted));
+	for (size_t i = 0; status == BK_OK && i < p->search.ncopies; i++)
 		if (p->search.copies[i].verdict == COPY_ACCEPTED)
 			p->unlisted[p->nunlisted++] =
 			    (struct unlisted_source){p, &p->search.copies[i],
