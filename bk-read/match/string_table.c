@@ -1,7 +1,7 @@
 /*
  * string_table.c - open addressing with a keyed hash, so that logs cannot cause collisions.
  *
- * A slot takes 8 bytes instead of the 16 of hub_table.h, so more values fit
+ * A slot takes 8 bytes instead of the 16 of hash_table.h, so more values fit
  * within the memory limit. The rows "fields" of "make bench" look up each
  * selected entry here.
  */

@@ -2,7 +2,7 @@
  * counters.c - open addressing in a table that begins small, because each row has its own.
  *
  * The row "fields" of "make bench" for --stats updates two such tables for each
- * value. hub_table.h would take 1 kB for each.
+ * value. hash_table.h would take 1 kB for each.
  */
 #include "bk-read/print/counters.h"
 

@@ -20,8 +20,8 @@ key_of(uint32_t subscriber)
 static struct backlog_total *
 find(const struct backlog_totals *t, uint32_t subscriber)
 {
-	const struct bk_hub_slot *slot = t->n > 0 ?
-	    bk_hub_table_find(&t->index, key_of(subscriber), NULL) :
+	const struct bk_hash_slot *slot = t->n > 0 ?
+	    bk_hash_table_find(&t->index, key_of(subscriber), NULL) :
 	    NULL;
 
 	return (slot != NULL ? slot->item : NULL);
@@ -31,10 +31,10 @@ static struct backlog_total *
 add(struct backlog_totals *t, uint32_t subscriber)
 {
 	struct backlog_total *total = xcalloc(1, sizeof(*total));
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 
 	XARRAY_RESERVE(t->all, t->size, t->n + 1);
-	slot = xnonnull(bk_hub_table_add(&t->index, key_of(subscriber)));
+	slot = xnonnull(bk_hash_table_add(&t->index, key_of(subscriber)));
 	total->subscriber = subscriber;
 	slot->item = t->all[t->n++] = total;
 	return (total);
@@ -46,7 +46,7 @@ backlog_totals_fini(struct backlog_totals *t)
 	for (size_t i = 0; i < t->n; i++)
 		free(t->all[i]);
 	free(t->all);
-	bk_hub_table_fini(&t->index);
+	bk_hash_table_fini(&t->index);
 }
 
 void

@@ -7,7 +7,7 @@
 #ifndef HUB_BACKLOG_TOTALS_H
 #define HUB_BACKLOG_TOTALS_H
 
-#include "client/hub/hub_table.h"
+#include "base/hash_table.h"
 #include "hub-relay/core/intern.h"
 
 /* The most subscriber names that a hub reports individually. */
@@ -28,7 +28,7 @@ struct backlog_total {
 struct backlog_totals {
 	struct backlog_total **all;
 	size_t n, size;
-	struct bk_hub_table index;
+	struct bk_hash_table index;
 	bool failed; /* memory ran out */
 };
 

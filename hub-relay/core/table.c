@@ -1,7 +1,7 @@
 /*
  * table.c - a hash table with linear probing, split into parts by hash value.
  *
- * A slot takes 5 bytes instead of the 16 of hub_table.h, for the row
+ * A slot takes 5 bytes instead of the 16 of hash_table.h, for the row
  * "hub_memory" of "make bench".
  */
 #include "hub-relay/core/table.h"

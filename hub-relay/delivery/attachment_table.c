@@ -6,7 +6,7 @@
  * in a list for its topic.
  *
  * The table chains those numbers. That costs about a third of the memory of
- * hub_table.h, for the rows "connected" of "make bench".
+ * hash_table.h, for the rows "connected" of "make bench".
  */
 #include "hub-relay/delivery/deliver_impl.h"
 

@@ -18,7 +18,7 @@
 #ifndef HUB_DELIVER_IMPL_H
 #define HUB_DELIVER_IMPL_H
 
-#include "client/hub/hub_table.h"
+#include "base/hash_table.h"
 #include "env/log_ratelimit.h"
 #include "hub-relay/delivery/deliver.h"
 #include "hub-relay/delivery/filter.h"
@@ -147,7 +147,7 @@ struct idle {
 	 * A hash table of the groups whose connection is open, keyed by
 	 * connection and subscriber.
 	 */
-	struct bk_hub_table open;
+	struct bk_hash_table open;
 	size_t count; /* subscriptions in the groups of open connections */
 	/*
 	 * Set when an attachment may have become idle, so that the next

@@ -65,14 +65,14 @@ static struct idle_group *
 group_new(struct deliver *d, const struct attachment_params *p, uint64_t hash)
 {
 	struct idle_group *g = first_unused(&d->idle);
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 	uint32_t options = 0;
 
 	if (g == NULL)
 		return (NULL);
 	if (p->filtered && p->options.len > 0)
 		options = intern_string(d->hub->names, p->options);
-	slot = xnonnull(bk_hub_table_add(&d->idle.open, hash));
+	slot = xnonnull(bk_hash_table_add(&d->idle.open, hash));
 	slot->item = g;
 	d->idle.unused = g->next_unused;
 	*g = (struct idle_group){.deliver = d,
@@ -96,13 +96,13 @@ group_close(struct idle_group *g)
 {
 	struct deliver *d = g->deliver;
 	uint64_t hash = group_hash(g->client, g->subscriber);
-	struct bk_hub_slot *slot = NULL;
+	struct bk_hash_slot *slot = NULL;
 
 	assert(g->client != NULL && d->idle.count >= g->count);
 	do
-		slot = bk_hub_table_find(&d->idle.open, hash, slot);
+		slot = bk_hash_table_find(&d->idle.open, hash, slot);
 	while (slot->item != g);
-	bk_hub_table_remove(&d->idle.open, slot);
+	bk_hash_table_remove(&d->idle.open, slot);
 	LIST_REMOVE(g, on_client);
 	if (g->options != 0)
 		intern_unref(d->hub->names, g->options);
@@ -151,11 +151,11 @@ deliver_attach_idle(struct deliver *d, const struct attachment_params *p,
     struct sub *sub)
 {
 	uint64_t hash = group_hash(p->client, p->subscriber);
-	struct bk_hub_slot *slot = NULL;
+	struct bk_hash_slot *slot = NULL;
 	struct idle_group *g;
 
 	do
-		slot = bk_hub_table_find(&d->idle.open, hash, slot);
+		slot = bk_hash_table_find(&d->idle.open, hash, slot);
 	while (slot != NULL && !group_matches(slot->item, p));
 	if ((g = slot != NULL ? slot->item : group_new(d, p, hash)) == NULL)
 		return (-1);
@@ -379,5 +379,5 @@ idle_fini(struct deliver *d)
 		free(d->idle.groups[i]);
 	}
 	free(d->idle.groups);
-	bk_hub_table_fini(&d->idle.open);
+	bk_hash_table_fini(&d->idle.open);
 }

@@ -15,9 +15,9 @@
  */
 #include "hub-relay/sharing/standby.h"
 
+#include "base/hash_table.h"
 #include "base/log/log.h"
 #include "base/xalloc.h"
-#include "client/hub/hub_table.h"
 #include "hub-relay/conn/client_impl.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
@@ -160,7 +160,7 @@ standby_observe(struct client *c, const struct bk_hub_request *r)
 		r->type != BK_HUB_REQ_CLOSE) ||
 	    (r->sub_flags & (BK_SUB_LIVE | BK_SUB_PAUSE | BK_SUB_CHECK)) != 0)
 		return;
-	name = bk_hub_hash(c->server->hub->key, r->subscriber);
+	name = bk_hash_keyed(c->server->hub->key, r->subscriber);
 	if (subscribes)
 		observe_subscribe(c, r, name);
 	else if (r->type == BK_HUB_REQ_UNSUBSCRIBE || c->consumer.contested)

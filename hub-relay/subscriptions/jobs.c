@@ -27,10 +27,10 @@ key_of(uint32_t topic, uint32_t subscriber)
 struct job_list *
 jobs_of(const struct job_table *t, uint32_t topic, uint32_t subscriber)
 {
-	const struct bk_hub_slot *slot = NULL;
+	const struct bk_hash_slot *slot = NULL;
 
 	if (t->index.n > 0 && subscriber != 0)
-		slot = bk_hub_table_find(&t->index, key_of(topic, subscriber),
+		slot = bk_hash_table_find(&t->index, key_of(topic, subscriber),
 		    NULL);
 	return (slot != NULL ? slot->item : NULL);
 }
@@ -39,12 +39,13 @@ struct job_list *
 jobs_open(struct job_table *t, uint32_t topic, uint32_t subscriber)
 {
 	struct job_list *l = jobs_of(t, topic, subscriber);
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 
 	if (l != NULL)
 		return (l);
 	l = xcalloc(1, sizeof(*l));
-	slot = xnonnull(bk_hub_table_add(&t->index, key_of(topic, subscriber)));
+	slot =
+	    xnonnull(bk_hash_table_add(&t->index, key_of(topic, subscriber)));
 	slot->item = l;
 	l->table = t;
 	l->topic = topic;
@@ -56,16 +57,16 @@ jobs_open(struct job_table *t, uint32_t topic, uint32_t subscriber)
 void
 jobs_free(struct job_list *l)
 {
-	struct bk_hub_table *index;
+	struct bk_hash_table *index;
 
 	if (l == NULL)
 		return;
 	assert(l->queue == NULL);
 	index = &l->table->index;
-	bk_hub_table_remove(index,
-	    bk_hub_table_find(index, key_of(l->topic, l->subscriber), NULL));
+	bk_hash_table_remove(index,
+	    bk_hash_table_find(index, key_of(l->topic, l->subscriber), NULL));
 	if (index->n == 0)
-		bk_hub_table_fini(index);
+		bk_hash_table_fini(index);
 	LIST_REMOVE(l, next);
 	bk_id_set_fini(&l->skipped);
 	bk_id_set_fini(&l->newly_skipped);

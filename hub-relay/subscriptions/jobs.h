@@ -15,8 +15,8 @@
 #ifndef HUB_JOBS_H
 #define HUB_JOBS_H
 
+#include "base/hash_table.h"
 #include "base/id_set.h"
-#include "client/hub/hub_table.h"
 #include "wire/hedwig/hedwig_consumer.h"
 
 #include <bsd/sys/queue.h>
@@ -119,7 +119,7 @@ struct job_list {
 /* The job lists of one shard. A zeroed table is empty. */
 struct job_table {
 	LIST_HEAD(, job_list) lists;
-	struct bk_hub_table index;
+	struct bk_hash_table index;
 	/* Called when a list becomes dirty. May be NULL. */
 	void (*changed)(void *arg, uint32_t topic, uint32_t subscriber);
 	void *arg;

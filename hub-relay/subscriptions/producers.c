@@ -6,7 +6,7 @@
  * unique ids.
  *
  * Each topic that gets a message has a producer. Chains of indexes cost less
- * memory than hub_table.h, for the row "connected" of "make bench" that follows
+ * memory than hash_table.h, for the row "connected" of "make bench" that follows
  * a message to each topic.
  */
 #include "hub-relay/subscriptions/producers.h"

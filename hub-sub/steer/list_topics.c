@@ -1,11 +1,11 @@
 /* list_topics.c - prints the subscriptions, and then the topics that have none. */
 #include "hub-sub/steer/steer_impl.h"
 
+#include "base/hash_table.h"
 #include "base/log/log.h"
 #include "base/os/clock.h"
 #include "base/xalloc.h"
 #include "client/hub/hub_query.h"
-#include "client/hub/hub_table.h"
 #include "format/print/sub_list.h"
 #include "format/print/table.h"
 #include "hub-sub/conf/patterns.h"
@@ -20,8 +20,8 @@ struct overview {
 	bool aligns;
 	struct bk_buf out;
 	/* The hashes of the topics that have a line. There may be millions. */
-	struct bk_hub_table listed;
-	uint8_t key[BK_HUB_KEY];
+	struct bk_hash_table listed;
+	uint8_t key[BK_HASH_KEY];
 };
 
 static bool
@@ -35,7 +35,7 @@ is_selected(const struct steering *s, struct bk_bytes topic)
 static bool
 is_listed(const struct overview *v, struct bk_bytes topic)
 {
-	return (bk_hub_table_find(&v->listed, bk_hub_hash(v->key, topic),
+	return (bk_hash_table_find(&v->listed, bk_hash_keyed(v->key, topic),
 		    NULL) != NULL);
 }
 
@@ -63,8 +63,8 @@ put_line(struct overview *v, struct bk_hub_sub_state *row)
 	if (!is_selected(v->s, row->topic))
 		return;
 	if (row->kind != BK_KIND_PATTERN && !is_listed(v, row->topic))
-		(void)xnonnull(bk_hub_table_add(&v->listed,
-		    bk_hub_hash(v->key, row->topic)));
+		(void)xnonnull(bk_hash_table_add(&v->listed,
+		    bk_hash_keyed(v->key, row->topic)));
 	if (p->format != NULL) {
 		xcheck(bk_format_put(p->format, value_of, row, &v->out));
 		return;
@@ -153,6 +153,6 @@ list_topics(struct steering *s)
 			    BYTES_TEXT(s->selected.topics[i]));
 			steering_fail(s, EX_NOINPUT);
 		}
-	bk_hub_table_fini(&v.listed);
+	bk_hash_table_fini(&v.listed);
 	bk_buf_fini(&v.out);
 }

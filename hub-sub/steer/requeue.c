@@ -7,10 +7,10 @@
  */
 #include "hub-sub/steer/steer_impl.h"
 
+#include "base/hash_table.h"
 #include "base/log/log.h"
 #include "base/xalloc.h"
 #include "client/hub/hub_encrypt.h"
-#include "client/hub/hub_table.h"
 #include "client/worker/dead_letter.h"
 #include "config/keys/keyring_file.h"
 #include "env/fiber.h"
@@ -52,11 +52,11 @@ report_failure(struct requeuing *r, const struct letter *l, int status,
 static uint64_t
 key_of(struct bk_bytes topic, const struct bk_hub_job *letter)
 {
-	uint8_t key[BK_HUB_KEY];
+	uint8_t key[BK_HASH_KEY];
 
 	bk_be64_put(key, letter->id);
 	bk_be64_put(key + sizeof(uint64_t), (uint64_t)letter->time_ms);
-	return (bk_hub_hash(key, topic));
+	return (bk_hash_keyed(key, topic));
 }
 
 /* Store the job of the decrypted letter `m`. An encrypted body is bound to its topic and

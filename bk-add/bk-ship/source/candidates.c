@@ -34,11 +34,11 @@ hash_of(uint64_t inode)
 struct candidate *
 scan_find(const struct scan *scan, uint64_t inode, int64_t birth)
 {
-	const struct bk_hub_slot *slot = nullptr;
+	const struct bk_hash_slot *slot = nullptr;
 	size_t first = scan->n;
 
 	/* An unknown birth time matches every file that has had the inode. */
-	while ((slot = bk_hub_table_find(&scan->by_inode, hash_of(inode),
+	while ((slot = bk_hash_table_find(&scan->by_inode, hash_of(inode),
 		    slot)) != nullptr)
 		if (file_info_is(&scan->files[slot->value].file->info, inode,
 			birth))
@@ -49,7 +49,7 @@ scan_find(const struct scan *scan, uint64_t inode, int64_t birth)
 static void
 index_file(struct scan *scan, size_t i)
 {
-	struct bk_hub_slot *slot = xnonnull(bk_hub_table_add(&scan->by_inode,
+	struct bk_hash_slot *slot = xnonnull(bk_hash_table_add(&scan->by_inode,
 	    hash_of(scan->files[i].file->info.inode)));
 
 	slot->value = i;
@@ -58,7 +58,7 @@ index_file(struct scan *scan, size_t i)
 static void
 index_files(struct scan *scan)
 {
-	bk_hub_table_fini(&scan->by_inode);
+	bk_hash_table_fini(&scan->by_inode);
 	for (size_t i = 0; i < scan->n; i++)
 		index_file(scan, i);
 }
@@ -598,5 +598,5 @@ scan_fini(struct scan *scan)
 		if (!c->given && !hold_undecided(s, c))
 			content_free(c->file);
 	free(scan->files);
-	bk_hub_table_fini(&scan->by_inode);
+	bk_hash_table_fini(&scan->by_inode);
 }

@@ -34,8 +34,8 @@
 #ifndef ADD_SOURCE_IMPL_H
 #define ADD_SOURCE_IMPL_H
 
+#include "base/hash_table.h"
 #include "bk-add/bk-ship/source/recognition.h"
-#include "client/hub/hub_table.h"
 
 #include <errno.h>
 #include <string.h>
@@ -74,7 +74,7 @@ struct scan {
 	struct candidate *files, *live;
 	size_t n;
 	/* The values of this table are indexes of `files`. */
-	struct bk_hub_table by_inode;
+	struct bk_hash_table by_inode;
 	uint64_t events; /* s->events at the start of the scan. */
 	bool may_retry;  /* True if the result can wait for a later scan. */
 	bool widened;    /* True once scan_add_young() has run. */

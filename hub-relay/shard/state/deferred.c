@@ -138,20 +138,20 @@ reserve_subscription(struct shard *s, uint32_t topic, uint32_t subscriber)
 {
 	uint64_t key = reservation_key(topic, subscriber);
 	int64_t now = bk_now(s->hub->runtime->env);
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 
 	if (now >= s->reserved_until)
-		bk_hub_table_fini(&s->reservations);
+		bk_hash_table_fini(&s->reservations);
 	s->reserved_until = now + RECONNECT_TIME;
-	if ((slot = bk_hub_table_find(&s->reservations, key, NULL)) == NULL)
-		slot = xnonnull(bk_hub_table_add(&s->reservations, key));
+	if ((slot = bk_hash_table_find(&s->reservations, key, NULL)) == NULL)
+		slot = xnonnull(bk_hash_table_add(&s->reservations, key));
 	slot->value = (uint64_t)s->reserved_until;
 }
 
 bool
 is_reserved(const struct shard *s, uint32_t topic, uint32_t subscriber)
 {
-	const struct bk_hub_slot *slot = bk_hub_table_find(&s->reservations,
+	const struct bk_hash_slot *slot = bk_hash_table_find(&s->reservations,
 	    reservation_key(topic, subscriber), NULL);
 	int64_t now = bk_now(s->hub->runtime->env);
 
@@ -216,5 +216,5 @@ deferred_fini(struct shard *s)
 {
 	while (!LIST_EMPTY(&s->deferred))
 		deferred_free(LIST_FIRST(&s->deferred));
-	bk_hub_table_fini(&s->reservations);
+	bk_hash_table_fini(&s->reservations);
 }

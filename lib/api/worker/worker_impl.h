@@ -12,8 +12,8 @@
 #define BK_WORKER_IMPL_H
 
 #include "api/handle/consumer.h"
+#include "base/hash_table.h"
 #include "base/id_set.h"
-#include "client/hub/hub_table.h"
 #include "client/worker/holder.h"
 #include "client/worker/job.h"
 
@@ -84,7 +84,7 @@ struct bk_worker {
 	struct bk_job_list offered, running, answered;
 	struct bk_job_list
 	    late; /* The overdue jobs for which bk_finish() waits. */
-	struct bk_hub_table receipts; /* The jobs that the application has. */
+	struct bk_hash_table receipts; /* The jobs that the application has. */
 	uint64_t last_receipt;
 	pthread_cond_t round_ended;
 	uint64_t rounds;

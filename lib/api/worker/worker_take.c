@@ -122,13 +122,13 @@ static size_t
 start_tries(struct bk_worker *w, const struct bk_job **jobs, size_t max)
 {
 	int64_t now = bk_clock_now();
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 	struct bk_api_job *j;
 	bool is_risky = false;
 	size_t n = 0;
 
 	while (n < max && (j = next_offer(w)) != NULL &&
-	    (slot = bk_hub_table_add(&w->receipts,
+	    (slot = bk_hash_table_add(&w->receipts,
 		 hash_of(w->last_receipt + 1))) != NULL) {
 		slot->item = j;
 		j->references++;
@@ -214,7 +214,7 @@ static int
 answer(struct bk_worker *w, uint64_t receipt, int status, int64_t delay,
     const char *reason)
 {
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 	struct bk_api_job *j;
 	const char *stale;
 
@@ -222,14 +222,14 @@ answer(struct bk_worker *w, uint64_t receipt, int status, int64_t delay,
 		return (BK_INVALID);
 	(void)pthread_mutex_lock(&w->lock);
 	if (receipt == 0 ||
-	    (slot = bk_hub_table_find(&w->receipts, hash_of(receipt), NULL)) ==
+	    (slot = bk_hash_table_find(&w->receipts, hash_of(receipt), NULL)) ==
 		NULL) {
 		(void)pthread_mutex_unlock(&w->lock);
 		return (bk_api_fail(bk_api_why(), BK_STALE,
 		    "the job was answered before, or the receipt is not from this worker"));
 	}
 	j = slot->item;
-	bk_hub_table_remove(&w->receipts, slot);
+	bk_hash_table_remove(&w->receipts, slot);
 	if (j->stale == NULL) {
 		j->base.tries.status = status;
 		j->base.tries.chosen_delay = delay;

@@ -123,8 +123,8 @@ bk_hub_free(struct bk_hub *h)
 	while ((link = TAILQ_FIRST(&h->links)) != NULL)
 		bk_hub_link_free(link);
 	bk_hub_calls_fini(h);
-	bk_hub_table_fini(&h->numbers);
-	bk_hub_table_fini(&h->subs);
+	bk_hash_table_fini(&h->numbers);
+	bk_hash_table_fini(&h->subs);
 	bk_buf_fini(&h->idle.content);
 	bk_buf_fini(&h->consumer.outcomes);
 	bk_buf_fini(&h->scratch);

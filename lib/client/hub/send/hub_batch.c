@@ -69,7 +69,7 @@ is_in_sequence(const struct bk_hub_call *c)
 int
 bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
 {
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 
 	if (c->publish.unique_key != 0) {
 		c->publish.number = unique_number(h);
@@ -78,9 +78,9 @@ bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
 	c->publish.number = 0;
 	if (h->region != BK_REGION_NATIVE)
 		return (0);
-	slot = bk_hub_table_find(&h->numbers, hash, NULL);
+	slot = bk_hash_table_find(&h->numbers, hash, NULL);
 	if (slot == NULL)
-		slot = bk_hub_table_add(&h->numbers, hash);
+		slot = bk_hash_table_add(&h->numbers, hash);
 	if (slot == NULL)
 		return (-1);
 	c->publish.hash = hash;
@@ -92,8 +92,8 @@ bk_hub_publish_number(struct bk_hub *h, struct bk_hub_call *c, uint64_t hash)
 static bool
 has_pending_predecessor(const struct bk_hub *h, const struct bk_hub_call *c)
 {
-	const struct bk_hub_slot *slot =
-	    bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
+	const struct bk_hash_slot *slot =
+	    bk_hash_table_find(&h->numbers, c->publish.hash, NULL);
 	uint64_t responded =
 	    (slot->value >> PENDING_BITS) - (slot->value & PENDING_MASK);
 
@@ -103,7 +103,7 @@ has_pending_predecessor(const struct bk_hub *h, const struct bk_hub_call *c)
 void
 bk_hub_publish_reset(struct bk_hub *h)
 {
-	bk_hub_table_fini(&h->numbers);
+	bk_hash_table_fini(&h->numbers);
 	randombytes_buf(&h->producer, sizeof(h->producer));
 	h->producer = h->producer >> (64 - PRODUCER_BITS) | 1;
 	/* The margin allows for slow transfers, during which the timeout does not run. */
@@ -146,7 +146,7 @@ bk_hub_batch_joined(struct bk_hub *h, struct bk_hub_call *c, size_t n)
 {
 	c->publish.count += (uint32_t)n;
 	if (c->publish.number != 0)
-		bk_hub_table_find(&h->numbers, c->publish.hash, NULL)->value +=
+		bk_hash_table_find(&h->numbers, c->publish.hash, NULL)->value +=
 		    ONE_MESSAGE * n;
 	h->newest = c;
 }
@@ -274,7 +274,7 @@ leave_window(struct bk_hub *h, const struct bk_hub_call *c)
 	size_t count = c->publish.count;
 	size_t bytes =
 	    items_of(c).len + count * c->topic_len - count * BK_HUB_ITEM_HEAD;
-	struct bk_hub_slot *slot;
+	struct bk_hash_slot *slot;
 
 	assert(h->pending >= count && h->pending_bytes >= bytes);
 	h->pending -= count;
@@ -283,7 +283,7 @@ leave_window(struct bk_hub *h, const struct bk_hub_call *c)
 		return;
 	/* The topic may be missing from the table, which is cleared when the
 	 * client connects to the hubs of a different region. */
-	slot = bk_hub_table_find(&h->numbers, c->publish.hash, NULL);
+	slot = bk_hash_table_find(&h->numbers, c->publish.hash, NULL);
 	if (slot != NULL && (slot->value & PENDING_MASK) >= count)
 		slot->value -= count;
 }

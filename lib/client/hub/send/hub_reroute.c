@@ -71,13 +71,13 @@ change_region(struct bk_hub *h, enum bk_hub_region region,
     struct bk_hub_route **shards, uint32_t nshards)
 {
 	struct bk_hub_route **old_shards = h->shards;
-	struct bk_hub_table old_topics = h->topics;
+	struct bk_hash_table old_topics = h->topics;
 	uint32_t old_nshards = h->nshards;
 
 	h->region = region;
 	h->shards = shards;
 	h->nshards = nshards;
-	h->topics = (struct bk_hub_table){0};
+	h->topics = (struct bk_hash_table){0};
 	h->version = 0;
 	bk_hub_publish_reset(h);
 	reroute(h->start);
@@ -92,7 +92,7 @@ change_region(struct bk_hub *h, enum bk_hub_region region,
 		bk_hub_route_free(old_topics.slots[i].item);
 	}
 	free(old_shards);
-	bk_hub_table_fini(&old_topics);
+	bk_hash_table_fini(&old_topics);
 }
 
 int

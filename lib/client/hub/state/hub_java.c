@@ -15,11 +15,11 @@
 struct bk_hub_route *
 bk_hub_topic_route(struct bk_hub *h, struct bk_bytes topic)
 {
-	uint64_t hash = bk_hub_hash(h->key, topic);
-	struct bk_hub_slot *slot = NULL;
+	uint64_t hash = bk_hash_keyed(h->key, topic);
+	struct bk_hash_slot *slot = NULL;
 	struct bk_hub_route *r;
 
-	while ((slot = bk_hub_table_find(&h->topics, hash, slot)) != NULL) {
+	while ((slot = bk_hash_table_find(&h->topics, hash, slot)) != NULL) {
 		r = slot->item;
 		if (r->topic_len == topic.len &&
 		    memcmp(r->topic, topic.data, topic.len) == 0)
@@ -28,7 +28,7 @@ bk_hub_topic_route(struct bk_hub *h, struct bk_bytes topic)
 	r = bk_hub_route_new(h, topic);
 	if (r == NULL)
 		return (NULL);
-	slot = bk_hub_table_add(&h->topics, hash);
+	slot = bk_hash_table_add(&h->topics, hash);
 	if (slot == NULL) {
 		bk_hub_route_free(r);
 		return (NULL);

@@ -44,7 +44,7 @@ bk_hub_route_of(struct bk_hub *h, struct bk_bytes topic, uint64_t *hash)
 		return (h->start);
 	if (h->region == BK_REGION_JAVA)
 		return (bk_hub_topic_route(h, topic));
-	*hash = bk_hub_hash(h->region_key, topic);
+	*hash = bk_hash_keyed(h->region_key, topic);
 	return (h->shards[*hash % h->nshards]);
 }
 
@@ -85,7 +85,7 @@ bk_hub_region_fini(struct bk_hub *h)
 		if (h->topics.slots[i].hash != 0)
 			bk_hub_route_free(h->topics.slots[i].item);
 	}
-	bk_hub_table_fini(&h->topics);
+	bk_hash_table_fini(&h->topics);
 	bk_hub_route_free(h->start);
 	bk_hub_route_free(h->any);
 }

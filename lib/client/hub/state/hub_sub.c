@@ -33,18 +33,18 @@ hash_of(const struct bk_hub *h, struct bk_bytes topic,
 	memcpy(both, topic.data, topic.len);
 	both[topic.len] = (uint8_t)subscriber.len;
 	memcpy(both + topic.len + 1, subscriber.data, subscriber.len);
-	return (bk_hub_hash(h->key,
+	return (bk_hash_keyed(h->key,
 	    (struct bk_bytes){both, topic.len + 1 + subscriber.len}));
 }
 
-static struct bk_hub_slot *
+static struct bk_hash_slot *
 slot_of(const struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber, uint64_t hash)
 {
-	struct bk_hub_slot *slot = NULL;
+	struct bk_hash_slot *slot = NULL;
 	const struct bk_hub_sub *s;
 
-	while ((slot = bk_hub_table_find(&h->subs, hash, slot)) != NULL) {
+	while ((slot = bk_hash_table_find(&h->subs, hash, slot)) != NULL) {
 		s = slot->item;
 		if (bk_bytes_equal(bk_hub_sub_topic(s), topic) &&
 		    bk_bytes_equal(bk_hub_sub_name(s), subscriber))
@@ -57,7 +57,7 @@ struct bk_hub_sub *
 bk_hub_sub_lookup(const struct bk_hub *h, struct bk_bytes topic,
     struct bk_bytes subscriber)
 {
-	const struct bk_hub_slot *slot =
+	const struct bk_hash_slot *slot =
 	    slot_of(h, topic, subscriber, hash_of(h, topic, subscriber));
 
 	return (slot != NULL ? slot->item : NULL);
@@ -205,7 +205,7 @@ bk_hub_sub_create(struct bk_hub *h, const struct bk_hub_sub_params *params,
     const struct bk_hub_sub_events *events, void *arg)
 {
 	struct bk_hub_sub *s = sub_new(h, params);
-	struct bk_hub_slot *slot = NULL;
+	struct bk_hash_slot *slot = NULL;
 	uint64_t unused;
 
 	if (s == NULL)
@@ -214,7 +214,7 @@ bk_hub_sub_create(struct bk_hub *h, const struct bk_hub_sub_params *params,
 	s->arg = arg;
 	s->route = bk_hub_route_of(h, params->topic, &unused);
 	if (s->route != NULL)
-		slot = bk_hub_table_add(&h->subs,
+		slot = bk_hash_table_add(&h->subs,
 		    hash_of(h, params->topic, params->subscriber));
 	if (slot == NULL) {
 		free(s);
@@ -240,7 +240,7 @@ bk_hub_sub_destroy(struct bk_hub_sub *s)
 	bk_hub_sub_cancel_deferred(s);
 	if (h->delivering == s)
 		h->delivering = NULL;
-	bk_hub_table_remove(&h->subs,
+	bk_hash_table_remove(&h->subs,
 	    slot_of(h, topic, name, hash_of(h, topic, name)));
 	free(s);
 }

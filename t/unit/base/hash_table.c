@@ -1,8 +1,8 @@
 /*
- * hub_table.c - checks the hash table against an array of flags during random
+ * hash_table.c - checks the hash table against an array of flags during random
  * insertions and removals, with many collisions and duplicate hashes.
  */
-#include "client/hub/hub_table.h"
+#include "base/hash_table.h"
 #include "t/lib/tap.h"
 
 #include <stdlib.h>
@@ -19,12 +19,12 @@ hash_of(size_t item)
 	return (((item % HASHES) / 7 << 20) + item % HASHES + 1);
 }
 
-static struct bk_hub_slot *
-find(const struct bk_hub_table *t, const char *item, uint64_t hash)
+static struct bk_hash_slot *
+find(const struct bk_hash_table *t, const char *item, uint64_t hash)
 {
-	struct bk_hub_slot *slot = NULL;
+	struct bk_hash_slot *slot = NULL;
 
-	while ((slot = bk_hub_table_find(t, hash, slot)) != NULL) {
+	while ((slot = bk_hash_table_find(t, hash, slot)) != NULL) {
 		if (slot->item == item)
 			break;
 	}
@@ -35,8 +35,8 @@ int
 main(void)
 {
 	static char items[ITEMS]; /* 1 if the item is in the table */
-	struct bk_hub_table t = {0};
-	struct bk_hub_slot *slot;
+	struct bk_hash_table t = {0};
+	struct bk_hash_slot *slot;
 	size_t wrong = 0;
 	size_t n = 0;
 	size_t i;
@@ -48,10 +48,10 @@ main(void)
 		slot = find(&t, &items[i], hash_of(i));
 		wrong += (slot != NULL) != (items[i] == 1);
 		if (slot != NULL) {
-			bk_hub_table_remove(&t, slot);
+			bk_hash_table_remove(&t, slot);
 			n--;
 		} else {
-			bk_hub_table_add(&t, hash_of(i))->item = &items[i];
+			bk_hash_table_add(&t, hash_of(i))->item = &items[i];
 			n++;
 		}
 		items[i] = !items[i];
@@ -63,6 +63,6 @@ main(void)
 		wrong += (find(&t, &items[i], hash_of(i)) != NULL) !=
 		    (items[i] == 1);
 	is_int(wrong, 0, "the final contents are correct");
-	bk_hub_table_fini(&t);
+	bk_hash_table_fini(&t);
 	return (tap_done());
 }

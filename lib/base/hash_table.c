@@ -1,5 +1,5 @@
-/* hub_table.c - a hash table with linear probing and no tombstones. */
-#include "client/hub/hub_table.h"
+/* hash_table.c - a hash table with linear probing and no tombstones. */
+#include "base/hash_table.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #define CAP_MIN 64
 
 uint64_t
-bk_hub_hash(const uint8_t key[BK_HUB_KEY], struct bk_bytes bytes)
+bk_hash_keyed(const uint8_t key[BK_HASH_KEY], struct bk_bytes bytes)
 {
 	uint8_t out[crypto_shorthash_BYTES];
 	uint64_t hash;
@@ -18,24 +18,24 @@ bk_hub_hash(const uint8_t key[BK_HUB_KEY], struct bk_bytes bytes)
 }
 
 void
-bk_hub_table_fini(struct bk_hub_table *t)
+bk_hash_table_fini(struct bk_hash_table *t)
 {
 	free(t->slots);
-	*t = (struct bk_hub_table){0};
+	*t = (struct bk_hash_table){0};
 }
 
 /* Return the slot at which the search for a hash starts. The low bits of the
  * hash are ignored. They select a topic's shard, so they may be the same for
  * many items. */
 static size_t
-home_slot(const struct bk_hub_table *t, uint64_t hash)
+home_slot(const struct bk_hash_table *t, uint64_t hash)
 {
 	return ((size_t)(hash >> 20) & (t->cap - 1));
 }
 
-struct bk_hub_slot *
-bk_hub_table_find(const struct bk_hub_table *t, uint64_t hash,
-    const struct bk_hub_slot *after)
+struct bk_hash_slot *
+bk_hash_table_find(const struct bk_hash_table *t, uint64_t hash,
+    const struct bk_hash_slot *after)
 {
 	size_t i;
 
@@ -43,7 +43,7 @@ bk_hub_table_find(const struct bk_hub_table *t, uint64_t hash,
 		return (NULL);
 	i = after == NULL ? home_slot(t, hash) : (size_t)(after - t->slots) + 1;
 	for (;; i++) {
-		struct bk_hub_slot *slot = &t->slots[i & (t->cap - 1)];
+		struct bk_hash_slot *slot = &t->slots[i & (t->cap - 1)];
 
 		if (slot->hash == hash)
 			return (slot);
@@ -52,8 +52,8 @@ bk_hub_table_find(const struct bk_hub_table *t, uint64_t hash,
 	}
 }
 
-static struct bk_hub_slot *
-insert(struct bk_hub_table *t, uint64_t hash)
+static struct bk_hash_slot *
+insert(struct bk_hash_table *t, uint64_t hash)
 {
 	size_t i = home_slot(t, hash);
 
@@ -65,15 +65,15 @@ insert(struct bk_hub_table *t, uint64_t hash)
 }
 
 static int
-grow(struct bk_hub_table *t)
+grow(struct bk_hash_table *t)
 {
-	struct bk_hub_table old = *t;
+	struct bk_hash_table old = *t;
 	size_t cap = old.cap == 0 ? CAP_MIN : old.cap * 2;
-	struct bk_hub_slot *slots = calloc(cap, sizeof(*slots));
+	struct bk_hash_slot *slots = calloc(cap, sizeof(*slots));
 
 	if (slots == NULL)
 		return (-1);
-	*t = (struct bk_hub_table){.slots = slots, .cap = cap};
+	*t = (struct bk_hash_table){.slots = slots, .cap = cap};
 	for (size_t i = 0; i < old.cap; i++) {
 		if (old.slots[i].hash != 0)
 			insert(t, old.slots[i].hash)->value =
@@ -83,8 +83,8 @@ grow(struct bk_hub_table *t)
 	return (0);
 }
 
-struct bk_hub_slot *
-bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
+struct bk_hash_slot *
+bk_hash_table_add(struct bk_hash_table *t, uint64_t hash)
 {
 	if (t->n >= t->cap / 4 * 3 && grow(t) == -1)
 		return (NULL);
@@ -95,7 +95,7 @@ bk_hub_table_add(struct bk_hub_table *t, uint64_t hash)
  * slot, so move later items into the gap if they could otherwise no longer be
  * found. */
 void
-bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
+bk_hash_table_remove(struct bk_hash_table *t, struct bk_hash_slot *slot)
 {
 	size_t mask = t->cap - 1;
 	size_t gap = (size_t)(slot - t->slots);
@@ -109,6 +109,6 @@ bk_hub_table_remove(struct bk_hub_table *t, struct bk_hub_slot *slot)
 		t->slots[gap] = t->slots[i];
 		gap = i;
 	}
-	t->slots[gap] = (struct bk_hub_slot){0};
+	t->slots[gap] = (struct bk_hash_slot){0};
 	t->n--;
 }
