@@ -1,69 +1,27 @@
-/*
- * call_index.c - a hash table of the outstanding protocol v2 requests, keyed by
- * ledger, entry and operation.
- *
- * The table keeps its buckets when it is empty, whereas uthash frees them. The
- * row "java" of "make bench" for our client with v2 uses it for each add.
- */
+/* call_index.c - finds an outstanding protocol v2 request by ledger, entry and operation. */
 #include "loop/rpc/rpc_impl.h"
 
-#include <stdlib.h>
-
-#define BUCKETS_MIN ((size_t)64)
-
-static struct bk_rpc_call_list *
-bucket_of(const struct bk_rpc_call_index *index, int64_t ledger_id,
-    int64_t entry_id, enum bk_op op)
+/* An unkeyed hash is enough. The ids come from this client's own requests, so a
+ * peer cannot force collisions. */
+static uint64_t
+hash_of(int64_t ledger_id, int64_t entry_id, enum bk_op op)
 {
-	uint64_t h;
+	constexpr uint64_t factor = UINT64_C(0x9e3779b97f4a7c15);
+	uint64_t h = (uint64_t)ledger_id * factor;
 
-	/* An unkeyed hash is enough. The ids come from this client's own
-	 * requests, so a peer cannot force collisions. */
-	h = (uint64_t)ledger_id * UINT64_C(0x9e3779b97f4a7c15);
 	h ^= (uint64_t)entry_id + (uint64_t)op;
-	h *= UINT64_C(0x9e3779b97f4a7c15);
-	return (&index->buckets[h >> 32 & (index->nbuckets - 1)]);
-}
-
-static void
-insert(struct bk_rpc_call_index *index, struct bk_rpc_call *call)
-{
-	LIST_INSERT_HEAD(bucket_of(index, call->ledger_id, call->entry_id,
-			     call->op),
-	    call, by_key);
-}
-
-static int
-grow(struct bk_rpc_call_index *index)
-{
-	struct bk_rpc_call_index bigger = *index;
-	struct bk_rpc_call *call;
-
-	bigger.nbuckets =
-	    index->nbuckets == 0 ? BUCKETS_MIN : index->nbuckets * 2;
-	bigger.buckets = calloc(bigger.nbuckets, sizeof(*bigger.buckets));
-	if (bigger.buckets == NULL)
-		return (-1);
-	for (size_t i = 0; i < index->nbuckets; i++) {
-		while ((call = LIST_FIRST(&index->buckets[i])) != NULL) {
-			LIST_REMOVE(call, by_key);
-			insert(&bigger, call);
-		}
-	}
-	free(index->buckets);
-	*index = bigger;
-	return (0);
+	return (h * factor | 1);
 }
 
 int
 bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call)
 {
-	struct bk_rpc_call_index *index = &link->index;
+	struct bk_hash_slot *slot = bk_hash_table_add(&link->index,
+	    hash_of(call->ledger_id, call->entry_id, call->op));
 
-	if (index->n == index->nbuckets && grow(index) == -1)
+	if (slot == NULL)
 		return (-1);
-	insert(index, call);
-	index->n++;
+	slot->item = call;
 	call->index = link;
 	return (0);
 }
@@ -71,10 +29,15 @@ bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call)
 void
 bk_call_index_remove(struct bk_rpc_call *call)
 {
+	uint64_t hash = hash_of(call->ledger_id, call->entry_id, call->op);
+	struct bk_hash_slot *slot = NULL;
+
 	if (call->index == NULL)
 		return;
-	LIST_REMOVE(call, by_key);
-	call->index->index.n--;
+	do
+		slot = bk_hash_table_find(&call->index->index, hash, slot);
+	while (slot->item != call);
+	bk_hash_table_remove(&call->index->index, slot);
 	call->index = NULL;
 }
 
@@ -82,21 +45,15 @@ struct bk_rpc_call *
 bk_call_index_find(const struct bk_link *link, int64_t ledger_id,
     int64_t entry_id, enum bk_op op)
 {
-	struct bk_rpc_call *call;
+	uint64_t hash = hash_of(ledger_id, entry_id, op);
+	struct bk_hash_slot *slot = NULL;
 
-	if (link->index.n == 0)
-		return (NULL);
-	call = LIST_FIRST(bucket_of(&link->index, ledger_id, entry_id, op));
-	while (call != NULL &&
-	    (call->ledger_id != ledger_id || call->entry_id != entry_id ||
-		call->op != op))
-		call = LIST_NEXT(call, by_key);
-	return (call);
-}
+	while ((slot = bk_hash_table_find(&link->index, hash, slot)) != NULL) {
+		struct bk_rpc_call *call = slot->item;
 
-void
-bk_call_index_fini(struct bk_rpc_call_index *index)
-{
-	free(index->buckets);
-	*index = (struct bk_rpc_call_index){0};
+		if (call->ledger_id == ledger_id &&
+		    call->entry_id == entry_id && call->op == op)
+			return (call);
+	}
+	return (NULL);
 }

@@ -65,7 +65,6 @@ struct bk_rpc_call {
 	/* A lack of rights is an ordinary result, and is not logged. */
 	bool expects_denial;
 	TAILQ_ENTRY(bk_rpc_call) in_queue;
-	LIST_ENTRY(bk_rpc_call) by_key;
 };
 
 struct bk_calls {

@@ -556,5 +556,5 @@ bk_link_fini(struct bk_link *link)
 	while ((call = first_call(link)) != NULL)
 		bk_rpc_discard(rpc_of(link), call);
 	close_link(link);
-	bk_call_index_fini(&link->index);
+	bk_hash_table_fini(&link->index);
 }

@@ -2,6 +2,7 @@
 #ifndef BK_RPC_IMPL_H
 #define BK_RPC_IMPL_H
 
+#include "base/hash_table.h"
 #include "loop/conn/dialer.h"
 #include "loop/rpc/calls.h"
 #include "loop/rpc/meter.h"
@@ -15,16 +16,6 @@
 /* Without this, uthash exits when it lacks memory. */
 #define HASH_NONFATAL_OOM 1
 #include <uthash.h>
-
-LIST_HEAD(bk_rpc_call_list, bk_rpc_call);
-
-/* A hash table of the outstanding v2 requests on one connection. A v2 response
- * has no transaction id, so it is matched by ledger, entry and operation. */
-struct bk_rpc_call_index {
-	struct bk_rpc_call_list *buckets;
-	size_t nbuckets; /* a power of two */
-	size_t n;
-};
 
 /* The progress of one connection. Its times are those of bk_clock_coarse(). */
 struct bk_link_progress {
@@ -68,8 +59,10 @@ struct bk_link {
 	struct bk_rpc_call_queue held;
 	size_t expected; /* The sum of expected_size over `calls`. */
 	struct bk_link_progress progress;
-	struct bk_rpc_call_index index; /* The outstanding v2 requests. */
-	enum bk_status why;             /* Status of the last failure. */
+	/* The outstanding v2 requests. A v2 response has no transaction id, so it is
+	 * matched by ledger, entry and operation. */
+	struct bk_hash_table index;
+	enum bk_status why; /* Status of the last failure. */
 	int64_t connected_at;
 	/* True once the bookie has sent a response on this connection. If such
 	 * a connection is lost, the next request reconnects without a
@@ -222,6 +215,5 @@ int bk_call_index_add(struct bk_link *link, struct bk_rpc_call *call);
 void bk_call_index_remove(struct bk_rpc_call *call);
 struct bk_rpc_call *bk_call_index_find(const struct bk_link *link,
     int64_t ledger_id, int64_t entry_id, enum bk_op op);
-void bk_call_index_fini(struct bk_rpc_call_index *index);
 
 #endif
