@@ -26,6 +26,7 @@ at_most() {
 		at_most 3200 "${page##*/}"
 	done
 	at_most 900 bk-upgrade.7
-	at_most 64000 '(?!bk-(internals|wire|disk|upgrade)\.).*\.[1578]'
-	at_most 115000 '.*'
+	at_most 3600 bk-python.7
+	at_most 64000 '(?!bk-(internals|wire|disk|upgrade|python)\.).*\.[1578]'
+	at_most 115000 '(?!bk-python\.).*'
 }

@@ -66,8 +66,9 @@ passage() {
 }
 
 # release_history DIR: prints the lines about earlier releases in the pages for users.
+# A minimum version is a present requirement, so it does not count.
 release_history() {
-	local page number='(?<![\d.])0\.\d+\.0(?!\.?\d)|\b(release|version) 0\.\d'
+	local page number='(?<![\d.])0\.\d+\.0(?!\.?\d| or later)|\b(release|version) 0\.\d'
 	local age='\b(old|older|earlier|previous) releases?\b'
 	for page in "$1"/*.[1578]; do
 		[[ ${page##*/} =~ ^bk-(internals|wire|disk|upgrade)\. ]] && continue
