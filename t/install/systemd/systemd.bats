@@ -65,7 +65,7 @@ try_inetd() {
 @test "a user follows the README and adds services, each timer fires, and a reboot loses nothing" {
 	machines create one
 	day=$(root 'date -d "last tuesday" +%F')
-	trace="$day 02:05:00 request failed status=502"$'\n  at main'
+	trace="$day 02:05:00 request 7f3a9c21 failed status=502"$'\n  at main'
 	root "mkdir /var/log/{app,web}
 	    printf '%s\n' '$day 01:59:59 before' '$trace' | gzip >/var/log/app/web.log.2.gz
 	    echo '$day 02:10:00 after' >/var/log/app/web.log.1
@@ -77,7 +77,7 @@ try_inetd() {
 	user "$(readme_block 1 | commands)" >out
 	[ "$(<out)" = 100000 ]
 	user "$(<import)" >out
-	[ "$(head -n 2 out)" = "$trace" ]
+	[ "$(head -n 4 out)" = "$trace"$'\n'"$trace" ]
 	user "$(readme_block 3 | commands)" >out
 	[ "$(<out)" = '{"id":1}' ]
 	[ "$(user 'hub-sub --peek bad')" = garbage ]
@@ -92,7 +92,7 @@ try_inetd() {
 	machines reboot one
 	wait_until 300 root 'systemctl -q is-active bk-cluster'
 	feed_services 2
-	[ "$(user "$(grep -m 1 ^bk-read import)")" = "$trace" ]
+	[ "$(user "$(grep -m 2 ^bk-read import)")" = "$trace"$'\n'"$trace" ]
 	[ "$(user 'bk-read -C /dev/null numbers | wc -l')" = 100000 ]
 	soon_prints 'GET /' 'bk-read web.one.access.log'
 	user 'sudo bk-ledger restore -n /var/lib/bk-backup; bk-ledger check'

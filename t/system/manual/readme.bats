@@ -93,17 +93,17 @@ teardown_file() {
 	run_printed
 }
 
-@test "old logs are imported, and searched by time and by field" {
+@test "old logs are imported, and searched by time, by word and by field" {
 	day=$(date -d 'last tuesday' +%F)
 	mkdir app
-	printf '%s\n' "$day 02:05:00 request failed status=502" '  at main' >trace
+	printf '%s\n' "$day 02:05:00 request 7f3a9c21 failed status=502" '  at main' >trace
 	{ echo "$day 01:59:59 before" && cat trace; } | gzip >app/web.log.2.gz
 	echo "$day 02:10:00 after" >app/web.log.1
 	date '+%F %T live' >app/web.log
 	readme_block 2 | commands | sed "s,/var/log/,$dir/," >script
 	bash -e script >found
-	head -n 2 found | cmp - trace
-	[[ $(tail -n +3 found) = "$day"T02:00:00*$'\t'1 ]]
+	head -n 4 found | cmp - <(cat trace trace)
+	[[ $(tail -n +5 found) = "$day"T02:00:00*$'\t'1 ]]
 	[[ $(bk-read --match 'app.*') = *live ]]
 }
 
