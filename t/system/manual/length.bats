@@ -30,3 +30,9 @@ at_most() {
 	at_most 64000 '(?!bk-(internals|wire|disk|upgrade|python)\.).*\.[1578]'
 	at_most 115000 '(?!bk-python\.).*'
 }
+
+@test "the changelog's newest entry begins with its breaks, and has at most 1,200 words" {
+	sed '/^ -- /q' "$top/.debian/changelog" >entry
+	sed -n 3p entry | grep 'Deliberate breaks'
+	[ "$(wc -w <entry)" -le 1200 ]
+}
