@@ -285,8 +285,12 @@ command_replicate(int argc, char **argv)
 			 "list what needs repair");
 	warn_ignored_options();
 	operand_require_all(argv + i, argc - i);
-	s = require_cluster(cluster_wide ? NEED_REGISTRY : NEED_ALL_BOOKIES,
-	    argc - i, argv + i);
+	if (opt.off > 0)
+		s = require_cluster_for_setting();
+	else
+		s = require_cluster(cluster_wide ? NEED_REGISTRY :
+						   NEED_ALL_BOOKIES,
+		    argc - i, argv + i);
 	if (!opt.dry_run && !opt.status && i == argc)
 		rights_for_cluster(s,
 		    opt.on || opt.off > 0 ? BK_INTENT_MANAGE :

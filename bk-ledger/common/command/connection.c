@@ -72,6 +72,13 @@ require_cluster(enum cluster_need need, int noperands, char **operands)
 	return (runtime);
 }
 
+struct bk_runtime *
+require_cluster_for_setting(void)
+{
+	return (
+	    require_cluster(NEED_REGISTRY, 1, (char *[]){(char[]){"cluster"}}));
+}
+
 void
 start_local_bookies(struct bk_runtime *s)
 {

@@ -41,6 +41,8 @@ int report_no_cluster(int noperands, char **operands);
  * returning NULL. */
 struct bk_runtime *require_cluster(enum cluster_need need, int noperands,
     char **operands);
+/* Like require_cluster(), but always fail if there is no cluster. */
+struct bk_runtime *require_cluster_for_setting(void);
 
 /* In the default local cluster, start the bookies if none is running. A failure
  * is only logged. The runtime must have the registry. */

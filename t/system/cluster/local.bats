@@ -124,6 +124,13 @@ count_bookies() {
 	[ ! -e "$XDG_STATE_HOME/bk" ]
 }
 
+@test "a cluster-wide setting before the first write exits 66, because nothing would keep it" {
+	run -66 bk-ledger cluster set lost-delay=10m
+	[[ $output = *'nothing is stored under'* ]]
+	run -66 bk-ledger replicate --off=2h
+	prints_nothing bk-ledger cluster
+}
+
 @test "a reader starts the bookies if none is running" {
 	bk-add -m one t
 	local p
