@@ -71,6 +71,7 @@ static const struct command commands[] = {
 #define NCOMMANDS (sizeof(commands) / sizeof(commands[0]) - 1)
 
 static const char *const examples[] = {
+    "seq 1 9 | bk-add numbers",
     "bk-ledger show numbers",
     NULL,
 };

@@ -107,9 +107,9 @@ static struct bk_opt table[] = {
 };
 
 static const char *const examples[] = {
-    "echo '{\"id\":1}' | hub-pub orders",
-    "tail -F app.log | hub-pub -H host=web1 logs",
-    "printf 'a\\tone\\nb\\ttwo\\n' | hub-pub -i '%t\\t%s'",
+    "hub-sub -s billing -c 0 orders refunds    # subscribe first",
+    "echo '{\"id\":1}' | hub-pub -H host=web1 orders",
+    "printf 'orders\\tone\\nrefunds\\ttwo\\n' | hub-pub -i '%t\\t%s'",
     NULL,
 };
 

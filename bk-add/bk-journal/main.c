@@ -16,7 +16,7 @@ static struct bk_opt table[] = {
 static const char *const examples[] = {
     "bk-journal -F 'journal.%h'",
     "bk-journal logins -- -u ssh",
-    "bk-journal recent -- --since yesterday -p warning",
+    "bk-journal problems -- --since yesterday -p warning",
     NULL,
 };
 

@@ -14,9 +14,9 @@
 #define DESCRIPTORS_KEPT 64
 
 static const char *const examples[] = {
-    "bk-gate -C /etc/bk/config",
-    "bk-gate -t",
-    "bk-gate --cluster local:/srv/bk/store --key-file key --peers-file peers",
+    "bk-ledger cluster init --cluster local:/srv/store",
+    "echo \"server $(bk-bookied --keygen key)\" > peers",
+    "bk-gate --cluster local:/srv/store --key-file key --peers-file peers",
     NULL,
 };
 

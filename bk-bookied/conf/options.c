@@ -17,8 +17,8 @@
 
 static const char *const examples[] = {
     "bk-bookied --local 3",
+    "bk-bookied --cluster local:/srv/store --listen 3181 --data /srv/bk",
     "bk-bookied --cluster zk://zk1/ledgers --listen 3181 --data /srv/bk",
-    "bk-bookied -C /etc/bk/config --journal /nvme/bk --data /srv/bk",
     NULL,
 };
 

@@ -267,7 +267,9 @@ test(const struct bk_rights *rights, const char *log)
 int
 command_admit(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger admit", NULL};
+	static const char *const examples[] =
+	    {"bk-ledger admit web7 $(bk-bookied --keygen web7.key)",
+		"bk-ledger admit", NULL};
 	struct bk_opt opts[] = {
 	    {0, "force", BK_OPT_FLAG, .value = &opt.force,
 		.help = "admit a name that owns other machines' logs"},

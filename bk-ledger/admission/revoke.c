@@ -49,7 +49,9 @@ await_daemons(struct bk_runtime *s, const char *name,
 int
 command_revoke(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger revoke web7", NULL};
+	static const char *const examples[] =
+	    {"bk-ledger admit web7 $(bk-bookied --keygen web7.key)",
+		"bk-ledger revoke web7", NULL};
 	struct bk_opt opts[] = {BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "revoke",

@@ -144,9 +144,11 @@ restore(struct restore *r)
 int
 command_restore(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger restore -n backups",
-	    "bk-ledger restore backups",
-	    "bk-ledger restore --age-limits drop backups", NULL};
+	static const char *const examples[] = {
+	    "seq 1 9 | bk-add numbers && bk-ledger backup backups",
+	    "bk-ledger restore -n backups",
+	    "XDG_STATE_HOME=~/new bk-ledger restore --age-limits drop backups",
+	    NULL};
 	struct bk_opt opts[] = {
 	    {0, "from", BK_OPT_TEXT, .value = &opt.from, .arg = "MANIFEST",
 		.help = "use an older backup from DIR/manifests"},

@@ -111,7 +111,8 @@ list_bookies(struct bk_runtime *s, char **names, int n)
 int
 command_bookies(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger bookies --human",
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger bookies --human",
 	    "bk-ledger bookies -J | jq -r .address",
 	    "kill $(bk-ledger bookies -o '%p\\n' b2)", NULL};
 	struct bk_opt opts[] = {

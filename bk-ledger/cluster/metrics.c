@@ -309,7 +309,8 @@ command_metrics(int argc, char **argv)
 {
 	static const char *const examples[] = {"bk-ledger metrics",
 	    "bk-ledger metrics > bk.new; mv bk.new bk.prom",
-	    "bk-ledger metrics --http < request", NULL};
+	    "printf 'GET /metrics HTTP/1.0\\r\\n\\r\\n' | bk-ledger metrics --http",
+	    NULL};
 	struct bk_opt opts[] = {
 	    {0, "http", BK_OPT_FLAG, .value = &opt.http,
 		.help = "serve one HTTP request on standard input (inetd)"},

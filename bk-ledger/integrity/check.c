@@ -520,8 +520,8 @@ request_audit(struct bk_runtime *s)
 int
 command_check(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger check",
-	    "bk-ledger check numbers", "bk-ledger check --deep 12", NULL};
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger check", "bk-ledger check --deep numbers", NULL};
 	struct bk_opt opts[] = {
 	    {0, "deep", BK_OPT_FLAG, .value = &opt.deep,
 		.help = "read and verify every replica of every entry"},

@@ -285,8 +285,9 @@ static struct bk_opt options[] = {
 int
 command_close(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger close 12",
-	    "bk-ledger close numbers", "bk-ledger close --fence numbers", NULL};
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger close numbers", "bk-ledger close --fence numbers",
+	    "bk-ledger close $(bk-ledger create)", NULL};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "close",
 	    .usage = "[OPTION...] LEDGER|NAME...",
@@ -313,9 +314,9 @@ command_recover(int argc, char **argv)
 	    BK_COMMON_OPTS,
 	    BK_OPT_END,
 	};
-	static const char *const examples[] = {"bk-ledger recover 12",
-	    "bk-ledger recover --lose-entries -y 12",
-	    "bk-ledger recover numbers", NULL};
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger recover numbers",
+	    "bk-ledger recover --lose-entries -y $(bk-ledger create)", NULL};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "recover",
 	    .usage = "[OPTION...] LEDGER|NAME...",

@@ -214,8 +214,8 @@ warn_ignored_options(void)
 int
 command_replicate(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger replicate numbers",
-	    "bk-ledger replicate --copies 3",
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger replicate numbers", "bk-ledger replicate --copies 3",
 	    "bk-ledger replicate --follow --rate 50M",
 	    "bk-ledger replicate --off=2h", NULL};
 	struct bk_opt opts[] = {

@@ -426,8 +426,8 @@ is_repeated(char **names, int k)
 int
 command_du(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger du --human",
-	    "bk-ledger du --disk numbers",
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger du --human", "bk-ledger du --disk numbers",
 	    "bk-ledger du -o '%s %n\\n' | sort -n", NULL};
 	struct bk_opt opts[] =
 	    {{0, "disk", BK_OPT_FLAG, .value = &opt.disk,

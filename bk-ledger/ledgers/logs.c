@@ -232,8 +232,8 @@ list_logs(struct bk_runtime *s, const char *const *names, size_t n,
 int
 command_logs(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger logs",
-	    "bk-ledger logs -J numbers | jq .entries",
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger logs", "bk-ledger logs -J numbers | jq .entries",
 	    "bk-ledger logs -o '%L %n\\n' | sort -n", NULL};
 	struct bk_opt opts[] = {MATCH_OPT(match), ROWS_OPTS(style),
 	    BK_COMMON_OPTS, BK_OPT_END};

@@ -38,9 +38,10 @@ put_owner(struct bk_runtime *s, struct rows *o, int64_t id)
 int
 command_owner(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger owner 12",
-	    "bk-ledger owner -o '%n\\n' 12 13",
-	    "bk-ledger list --open -o '%l\\n' | xargs bk-ledger owner", NULL};
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger owner $(bk-ledger list -o '%l\\n' numbers)",
+	    "bk-ledger list --open -o '%l\\n' | xargs -r bk-ledger owner -o '%n\\n'",
+	    NULL};
 	struct bk_opt opts[] = {ROWS_OPTS(opt.style), BK_COMMON_OPTS,
 	    BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",

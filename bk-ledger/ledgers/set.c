@@ -232,10 +232,10 @@ update_all(struct bk_runtime *s, char **names, int n)
 int
 command_set(int argc, char **argv)
 {
-	static const char *const examples[] =
-	    {"bk-ledger set --keep-time 30d mylog",
-		"bk-ledger set --keep-size 10G --roll-size 1G mylog",
-		"bk-ledger set --keep-time none mylog", NULL};
+	static const char *const examples[] = {"bk-ledger create mylog",
+	    "bk-ledger set --keep-time 30d mylog",
+	    "bk-ledger set --keep-size 10G --roll-size 1G mylog",
+	    "bk-ledger set --keep-time none mylog", NULL};
 	struct bk_opt opts[] = {
 	    QUORUM_OPTS(opt, 0),
 	    SETTINGS_OPTS(opt.settings),

@@ -366,9 +366,9 @@ show_named_log(struct bk_runtime *s, const char *name)
 int
 command_show(int argc, char **argv)
 {
-	static const char *const examples[] = {"bk-ledger show 12",
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
 	    "bk-ledger show numbers", "bk-ledger show -J numbers | jq .ledgers",
-	    NULL};
+	    "bk-ledger show $(bk-ledger list -o '%l\\n' numbers)", NULL};
 	struct bk_opt opts[] = {
 	    {'J', "json", BK_OPT_FLAG, .value = &opt.json,
 		.help = "print one JSON object per line"},

@@ -312,9 +312,9 @@ export_contents(struct export *x, struct log_contents *c)
 int
 command_export(int argc, char **argv)
 {
-	static const char *const examples[] =
-	    {"bk-ledger export numbers > numbers.export",
-		"bk-ledger export numbers | zstd > numbers.export.zst", NULL};
+	static const char *const examples[] = {"seq 1 9 | bk-add numbers",
+	    "bk-ledger export numbers > numbers.export",
+	    "bk-ledger export numbers | zstd > numbers.export.zst", NULL};
 	struct bk_opt opts[] = {BK_COMMON_OPTS, BK_OPT_END};
 	struct bk_program program = {.name = "bk-ledger",
 	    .command = "export",

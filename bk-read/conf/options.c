@@ -130,8 +130,8 @@ static struct bk_opt table[] = {
 };
 
 static const char *const examples[] = {
+    "echo 'ERROR disk full' | bk-add app",
     "bk-read -F -n 10 --find ERROR app",
-    "bk-read -J -n 3 numbers | jq -r .payload",
     NULL,
 };
 

@@ -12,8 +12,8 @@
 
 static const char *const examples[] = {
     "hub-relay --cluster zk://zk1/ledgers --listen 4080",
-    "hub-relay -C /etc/bk/config --region ams --listen 4080",
-    "hub-relay --list retention orders",
+    "hub-relay -t --region ams --listen 4080",
+    "hub-pub --keep 7d orders && hub-relay --list retention orders",
     NULL,
 };
 

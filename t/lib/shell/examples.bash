@@ -46,23 +46,9 @@ display() {
 	    { inside = 0 }'
 }
 
-# has_displays PAGE N: fails unless the page has exactly N displays, so that a new
-# display cannot be added without a test.
-has_displays() {
-	[ "$(grep -cE '^\.(Bd|Dl) ' "$top/man/$1")" -eq "$2" ] ||
-	    fail "$1 has displays that are not tested"
-}
-
 # page_block PAGE N: prints the Nth example of the page.
 page_block() {
 	examples "$1" | awk -v n="$2" -v RS= 'NR == n'
-}
-
-# has_blocks PAGE N: fails unless the page has exactly N examples,
-# so that a new example cannot be added without a test.
-has_blocks() {
-	[ "$(examples "$1" | awk -v RS= 'END { print NR }')" -eq "$2" ] ||
-	    fail "$1 has examples that are not tested"
 }
 
 # commands: prints the commands of the example on standard input, without prompts.

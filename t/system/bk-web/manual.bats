@@ -15,7 +15,6 @@ finds_entry() {
 
 @test "the examples print an address that searches the logs" {
 	local example at
-	has_displays bk-web.1 4
 	bk-add -q -m 'request 7f3a' app
 	at=$(free_port)
 	for example in "$(page_block bk-web.1 1 | commands | tr -d '&')" \

@@ -157,7 +157,6 @@ has_ledgers() {
 
 # bats test_tags=root
 @test "the cron job for the textfile collector replaces its file atomically" {
-	has_blocks bk-metrics.7 3
 	new_cluster
 	start_bookie b1
 	bk-add -q -E 1 -W 1 -A 1 -m one t

@@ -243,7 +243,6 @@ has_hundred() {
 }
 
 @test "the Go example of libbk(3) stores its entry" {
-	has_displays libbk.3 4
 	sed -n '/^package main/,/^\.Ed/p' "$top/man/libbk.3" | sed '$d' >hello.go
 	grep '^go ' "$top/man/libbk.3" >script
 	[ "$(bash -e script)" = hello ]

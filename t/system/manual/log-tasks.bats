@@ -367,5 +367,5 @@ spares_running_writer() {
 		4111111111111111 "card:\n4111111111111111\u003e378282246310005" card%3D4111111111111111%26
 	END
 	follow
-	bk-read web | diff expected -
+	bk-read "web.$HOSTNAME" | diff expected -
 }

@@ -102,27 +102,6 @@ release_history() {
 	diff /dev/null undescribed
 }
 
-@test "the example of each page of bk-ledger commands has its effect" {
-	local name
-	bk-add -q -m 'request 7f3a9c21' app
-	for name in logs retention index backup repair cluster bookies status; do
-		# operate.bats runs the second example of backups.
-		has_displays "bk-ledger-$name.1" "$([ $name = backup ] && echo 2 || echo 1)"
-		display "bk-ledger-$name.1" EXAMPLES >script
-		[ -s script ]
-		bash -e script >"$name.printed"
-	done
-	[ "$(<logs.printed)" = 'app 1' ]
-	[ "$(bk-ledger logs -o '%a %s' app)" = "$((30 * 86400000)) $((10 << 30))" ]
-	[ "$(<index.printed)" = 'request 7f3a9c21' ]
-	[ "$(bk-read app-again)" = 'request 7f3a9c21' ]
-	[ "$(bk-ledger cluster -o %d)" = 600 ]
-	grep -q ^ledger metadata.dump
-	[ "$(find backups/manifests -type f | wc -l)" -eq 1 ]
-	[ "$(<bookies.printed)" = read-only ]
-	grep -e '--writable b3' status.printed
-}
-
 # broken_references DIR: prints the references to missing pages and sections of the manual
 # in DIR. A reference may also name an item of a list, such as a message in bk-trouble(7).
 broken_references() {

@@ -162,8 +162,9 @@ follow() {
 	display bk-operate.7 'BACKING UP' 2 | localize | sed -n 's/^[0-9][0-9* ]*//p' >job
 	run -0 sh -e job
 	[ -z "$output" ]
+	ln -s srv/backup backups
 	page=bk-ledger-backup.1 run_display 'Restoring one log' 1
-	bk-read app-again | cmp - file
+	bk-read app-restored | cmp - file
 	unset BK_CLUSTER
 	run_display 'Restoring a backup' 1
 	bk-read app | cmp - file
@@ -180,28 +181,11 @@ follow() {
 }
 
 @test "the monitoring commands show a subscription made for a Hedwig migration" {
-	# t/system/cluster/meta/restore.bats runs four displays of RESTORING METADATA, and
-	# service-users.bats runs the one for a shared store, and
-	# units.bats runs the display that creates the directories, and
-	# zookeeper-tls.bats runs the two displays of "ZooKeeper with TLS".
-	# secure.bats runs the seven displays of "Securing a running cluster", and
-	# credentials.bats the two of "Securing a new cluster".
-	# t/system/cluster/meta/move.bats runs the two displays of the move to ZooKeeper.
-	# t/install/vm/steps/restore.bash runs the three that stop and start units, and
-	# t/install/vm/steps/zookeeper.bash uses the settings for the move of bk-cluster.
-	# t/system/cluster/moved-state.bats runs the move of the local cluster.
-	# systemd.bats runs the services of "One machine", and the restore of bk-cluster.
-	# t/install/systemd/server*.bats run the displays of THREE MACHINES, the one
-	# that empties ZooKeeper, and the one about snapshots.
-	has_displays bk-operate.7 55
-	# t/upgrade/upgrade-server.bats runs the display about release 0.6.0, and
-	# t/install/systemd/server-convert.bats the conversion to gates.
-	has_displays bk-upgrade.7 3
 	printf 'orders\nbills\n' >topics
 	run_display 'FROM HEDWIG'
 	echo order | hub-pub orders
 	run_display MONITORING
-	[ "${lines[-1]}" = 1 ]
+	grep -P '^orders\tbilling\t1\b' <<<"$output"
 	[[ ${lines[0]} =~ ^b1.*up.*writable ]]
 }
 

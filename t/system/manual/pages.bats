@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# Runs the examples in the programs' manual pages, and checks that they have the
-# described effect.
+# Runs the examples that examples.bats cannot type, and gives others the harder cases that a
+# new account lacks, such as a killed writer.
 # limit: 180 s
 # files: in memory
 
@@ -14,59 +14,6 @@ run_block() {
 	page_block "$1" "$2" | commands >script
 	[ -s script ]
 	run -0 --separate-stderr bash -e script
-}
-
-@test "bk-read(1) example: -n 10 -F prints ten entries, and those of the next writer" {
-	has_blocks bk-read.1 7
-	seq 1 20 | bk-add -q app
-	page_block bk-read.1 1 | commands >script
-	start reader bash -e script
-	wait_until 60 grep -qx 20 reader.out
-	bk-add -m 21 app
-	wait_until 60 grep -qx 21 reader.out
-	[ "$(cat reader.out)" = "$(seq 11 21)" ]
-}
-
-@test "bk-read(1) example: --cursor reads only the new entries" {
-	printf 'an ERROR\n  at main\nanother ERROR\n' | bk-add -q --multiline='^\S' app
-	run_block bk-read.1 2
-	[ "$output" = 2 ]
-	bk-add -m 'a third ERROR' app
-	run_block bk-read.1 2
-	[ "$output" = 1 ]
-}
-
-# bats test_tags=extra
-@test "bk-read(1) example: --raw restores a compressed archive" {
-	echo text >file
-	tar c file | zstd -q | bk-add -q --raw "backup-$(date +%F)"
-	run_block bk-read.1 4
-	[ "$output" = file ]
-}
-
-@test "bk-read(1) example: --since prints the recent entries with their times" {
-	bk-add -q -m first setup
-	with_clock -1h bk-add -m old app
-	bk-add -m new app
-	run_block bk-read.1 3
-	[[ $output =~ ^[0-9-]{10}T[0-9:.]{12}Z\ new$ ]]
-}
-
-@test "bk-read(1) example: -F labels the lines of two logs" {
-	bk-add -q -m one app
-	page_block bk-read.1 5 | commands >script
-	start reader bash -e script
-	bk-add -m two web
-	wait_until 60 grep -qx 'app: one' reader.out
-	wait_until 60 grep -qx 'web: two' reader.out
-}
-
-@test "bk-ledger(1) example: status succeeds, and logs prints the log" {
-	has_blocks bk-ledger.1 5
-	bk-add -q -m one app
-	page_block bk-ledger.1 1 | commands >script
-	wait_until 60 eval 'bash -e script >printed'
-	grep -q ^app printed
 }
 
 @test "bk-ledger(1) example: only logs whose writer was killed are closed" {
@@ -135,89 +82,12 @@ make_old() {
 	run -0 bash -e script
 }
 
-@test "bk-ledger(1) example: jq extracts all ledger ids" {
-	echo one | bk-add -q t
-	echo two | bk-add t
-	run_block bk-ledger.1 5
-	[ "$output" = "$(bk-ledger list -o '%l\n')" ]
-}
-
-@test "bk-add(1) examples: lines are stored, and -o prints their ids" {
-	has_blocks bk-add.1 5
-	run_block bk-add.1 1
-	[ "$(bk-read numbers)" = "$(seq 1 1000)" ]
-	run_block bk-add.1 2
-	[ "$(bk-read events)" = 'deploy finished' ]
-	run_block bk-add.1 3
-	[[ ${lines[0]} =~ ^[0-9]+:0\ a$ ]]
-	[ "${lines[1]}" = "${lines[0]/0 a/1 b}" ]
-}
-
-@test "bk-add(1) example: -0 and --raw preserve file names and archives" {
-	mkdir -p work/sub
-	cd work
-	touch 'a file' $'a\nline' sub/x
-	run_block bk-add.1 4
-	cmp <(bk-read -0 paths | sort -z) <(find . -print0 | sort -z)
-	bk-read --raw "backup-$(date +%F)" | tar t | grep -qx './a file'
-}
-
-@test "bk-add(1) example: a successful run leaves the --unacked file empty" {
-	run_block bk-add.1 5
-	[ "$(bk-read export)" = "$(seq 1 9)" ]
-	[ ! -s rest ]
-}
-
 @test "bk-ship(1) example: each line is stored once" {
-	has_blocks bk-ship.1 3
 	seq 1 9 >app.log
 	run_block bk-ship.1 1
 	seq 10 19 >>app.log
 	run_block bk-ship.1 1
 	bk-read app | cmp - app.log
-}
-
-@test "bk-ship(1) example: -F ships a file that appears later" {
-	mkdir logs
-	page_block bk-ship.1 2 | commands | sed 's/^/exec /' >script
-	start shipper bash -e script
-	echo first >logs/access.log
-	run -0 --separate-stderr bk-read --wait=60 -F -c 1 --match 'web.*.access.log'
-	[ "$output" = first ]
-}
-
-@test "bk-ship(1) example: rotated versions are found in another directory" {
-	mkdir old
-	echo rotated >old/app.log.1
-	touch -d yesterday old/app.log.1
-	echo current >app.log
-	run_block bk-ship.1 3
-	[ "$(bk-read app)" = $'rotated\ncurrent' ]
-	[ "$(bk-ledger logs -o %a app)" = $((30 * 86400000)) ]
-}
-
-@test "bk(7) example: an order is processed" {
-	has_blocks bk.7 1
-	printf '#!/bin/sh\ncat >>charged\n' >charge
-	chmod +x charge
-	page_block bk.7 1 | commands >script
-	start orders bash -e script
-	wait_until 60 grep -qx '{"id":1}' charged
-}
-
-three_up() {
-	[ "$(bk-ledger bookies -o '%s\n' | grep -cx up)" -eq 3 ]
-}
-
-@test "bk-bookied(8) example: --local 3 starts three working bookies" {
-	has_blocks bk-bookied.8 4
-	page_block bk-bookied.8 1 | commands | sed 's/^/exec /' >script
-	start local bash -e script
-	wait_until 60 three_up
-	echo hi | bk-add t
-	[ "$(bk-read t)" = hi ]
-	stop local
-	[ "$status" -eq 0 ]
 }
 
 @test "bk-bookied(8) example: journal and data use separate directories" {
@@ -236,6 +106,30 @@ three_up() {
 	stop bookie
 	[ "$status" -eq 0 ]
 	[ -n "$(ls srv/bk/current)" ]
+}
+
+# on_zookeeper: copies the example that names ZooKeeper, with this test's server and folder.
+on_zookeeper() {
+	grep zk:// | sed -E "s|zk1[,a-z0-9]*/|$ZK/|; s, /srv/, $dir/,; s/^[ \$]*/exec /
+	    s/--listen [0-9]+/--listen 127.0.0.1:0/"
+}
+
+@test "the examples of --help that need ZooKeeper, and the hub-relay(8) examples, work" {
+	start_zookeeper
+	printf '%s 1\n' ensemble write-quorum ack-quorum >config
+	export BK_CLUSTER=zk://$ZK/ledgers BK_CONFIG=$dir/config
+	sh -ec "$(bk-ledger cluster --help | on_zookeeper)"
+	start bookie sh -c "$(bk-bookied --help | on_zookeeper)"
+	wait_until 60 grep -q serving bookie.log
+	start first sh -c "$(hub-relay --help | on_zookeeper)"
+	wait_until 60 hub-pub --probe health
+	start second sh -c "$(page_block hub-relay.8 1 | on_zookeeper)"
+	wait_until 60 eval '[ "$(hub-relay --list hubs | wc -l)" = 2 ]'
+	display hub-relay.8 EXAMPLES |
+	    sed "s,^systemctl \(kill .*\) hub-relay;,\1 ${pid[first]};," >script
+	bash -e script
+	wait_until 60 eval 'hub-relay --list hubs | grep -P "\t${pid[first]}\t.*\t0$"'
+	hub-pub --probe health
 }
 
 @test "bk-bookied(8) example: SIGUSR2 makes the bookie read-only" {
@@ -268,27 +162,8 @@ subscribed() {
 	hub-sub -s x -c 0 "$1"
 }
 
-@test "hub-pub(1) examples: plain publishing, -i, --probe and --unacked work" {
-	has_blocks hub-pub.1 4
-	subscribed orders
-	run_block hub-pub.1 1
-	[ "$(hub-sub -s x -c 1 orders | cat)" = '{"id":1}' ]
+@test "hub-pub(1): a field of -i ends at its first separator" {
 	subscribed eu
-	subscribed us
-	run_block hub-pub.1 2
-	[[ ${lines[0]} =~ ^eu\ [0-9]+$ && ${lines[1]} =~ ^us\ [0-9]+$ ]]
-	run_block hub-pub.1 3
-	[[ $output =~ ^[0-9]+\.[0-9]+$ ]]
-	subscribed export
-	run_block hub-pub.1 4
-	[ "$(hub-sub -s x -c 9 export | cat)" = "$(seq 1 9)" ]
-}
-
-@test "hub-pub(1) examples: a delayed message is listed, and a field ends at its first separator" {
-	subscribed calls
-	subscribed eu
-	display hub-pub.1 'Delayed messages' >script
-	[ "$(bash -e script | cut -f 3)" = 'call back' ]
 	[ "$(echo eu:a:b | hub-pub -i %t:%s -o '%t %s')" = 'eu a:b' ]
 }
 
@@ -300,47 +175,13 @@ run_queue_example() {
 	run -0 --separate-stderr bash -e script
 }
 
-# run_until N CONDITION...: starts the Nth example of hub-sub(1), which does not exit
-# by itself, and waits until CONDITION succeeds.
-run_until() {
-	page_block hub-sub.1 "$1" | commands >script
-	shift
-	start forever bash -e script
-	wait_until 60 "$@"
-}
-
-@test "hub-sub(1) examples: a command, -j, a pipe, --lag and --match work" {
-	has_blocks hub-sub.1 9
-	hub-sub -s billing -c 0 orders
-	hub-sub -s index -c 0 docs
-	hub-sub -s copy -c 0 orders
-	seq 1 3 | hub-pub orders
-	seq 1 8 | hub-pub docs
-	run_block hub-sub.1 4
-	[ "$output" = 3 ]
-	printf '#!/bin/sh\ncat >>charged\n' >charge
-	chmod +x charge
-	seq 1 3 >all
-	run_until 1 cmp -s charged all
-	mkdir out
-	# shellcheck disable=SC2016 # for the inner shell
-	run_until 2 sh -c '[ "$(cat out/* | wc -c)" -eq 8 ]'
-	run_until 3 grep -qx 3 forever.out
-	run_block hub-sub.1 5
-	hub-pub -m first orders.new
-	[ "$(hub-sub -s audit --lag orders.new)" = 1 ]
-	run_queue_example Patterns
-	run -66 hub-sub -s audit --lag orders.new
-}
-
-@test "hub-sub(1) examples: dead letters are stored, listed, processed and discarded" {
+@test "bk-queues(7) examples: dead letters are processed separately, and discarded" {
 	hub-sub -s billing -c 0 orders
 	seq 1 3 | hub-pub orders
 	# shellcheck disable=SC2016 # for the script
 	printf '#!/bin/sh\n[ -e fixed ] && [ "$HUB_ID" != 2 ] || exit 65\ncat\n' >charge
 	chmod +x charge
-	# shellcheck disable=SC2016 # for the inner shell
-	run_until 6 sh -c '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
+	hub-sub -s billing --drain --dead-letter orders.dead orders -- ./charge
 	run_block hub-sub.1 7
 	[ "$(jq -r .payload <<<"$output")" = "$(seq 1 3)" ]
 	touch fixed
@@ -363,19 +204,11 @@ run_until() {
 	seq 2 5 | hub-pub -H customer=ann orders
 	hub-sub -s billing --skip 2,4 orders
 	hub-sub -s billing --drain --dead-letter orders.dead orders -- sh -c 'exit 65'
-	run_queue_example 'Running dead letters again' 1
+	run_queue_example 'Running dead letters again' 2
 	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5' ]
 	[ "$(hub-sub -s dead-letter --peek orders.dead)" = 1 ]
 	run_block hub-sub.1 8
 	[ "$(hub-sub -s billing --peek orders | xargs)" = '3 5 1' ]
-}
-
-@test "bk-queues(7) example: a failed message is delivered again" {
-	has_displays bk-queues.7 8
-	display bk-queues.7 'The rule' >printed
-	commands <printed >script
-	run -0 --separate-stderr bash -e script
-	[ "$output" = "$(grep -v '^\$ ' printed)" ]
 }
 
 @test "bk-queues(7) example: a command chooses the delay of its retry" {
@@ -393,14 +226,6 @@ run_until() {
 	bash -e script
 	[ "$(hub-sub --list -J | jq .per_topic | xargs)" = '3 3' ]
 	[ "$(hub-sub -s accounts --peek customer.17)" = opened ]
-}
-
-@test "bk-queues(7) example: the urgent job overtakes an older one" {
-	display bk-queues.7 Priorities >printed
-	commands <printed >script
-	run -0 --separate-stderr bash -e script
-	[ "$output" = "$(grep -v '^\$ ' printed)" ]
-	[ "${lines[*]}" = 'password reset newsletter' ]
 }
 
 @test "bk-queues(7) example: only a seek before the oldest job repeats finished ones" {
@@ -434,4 +259,34 @@ run_until() {
 	hub-sub -s x --wait -j 4 --drain --max-tries 1 --dead-letter dead orders -- sh job 4
 	[ "$(sort -u finished | xargs)" = '1:1 2:1 4:1' ]
 	[ "$(hub-sub --peek dead)" = 3 ]
+}
+
+@test "bk-ledger-status(1) example: the fix for a read-only bookie is printed" {
+	bk-add -q -m line app
+	bk-ledger bookie --read-only b3
+	display bk-ledger-status.1 EXAMPLES | bash -e | grep -e '--writable b3'
+}
+
+@test "bk(7) example: the peers file is valid" {
+	new_cluster
+	bk-bookied --keygen key
+	display bk.7 'Keys and peers' 2 >peers
+	[ -s peers ]
+	bk-bookied -t --data data --key-file key --peers-file peers
+}
+
+@test "bk_interrupt(3) example: the fragments compile" {
+	{
+		printf '#include <%s.h>\n' bk err signal
+		plain bk_interrupt.3 | sed -n '/^EXAMPLES/,/^SEE ALSO/p' |
+		    sed -n '/static struct/,/signal(SIGINT/ { s/^ *\.\.\.$/int main(void) {/; p; }'
+		echo '}'
+	} >interrupt.c
+	cc -Wall -Werror -fsyntax-only -I "$top/lib/api" interrupt.c
+}
+
+@test "the structures of bk_publish(3) have the members that bk.h declares" {
+	sed -n '/^struct bk_.* {/,/^};/p' "$top/man/bk_publish.3" >members
+	[ -s members ]
+	run -1 grep -vxFf <(sed -E 's,\s*/\*.*,,' "$top/lib/api/bk.h") members
 }

@@ -1,6 +1,5 @@
 #!/usr/bin/env bats
-# Runs the examples of the README in order, in one initially empty home directory, and
-# compares their output with the README. Paths are matched by pattern.
+# Checks the text of the README, and gives its examples the cases that examples.bats lacks.
 # limit: 300 s
 # suite: acceptance
 
@@ -29,11 +28,6 @@ teardown_file() {
 	for folder in "$BATS_FILE_TMPDIR" "$BATS_RUN_TMPDIR"/test/*/; do
 		"$top/t/lib/shell/reap" "${folder%/}"
 	done
-}
-
-# t/install/systemd/single-server.bats runs the example for a log server.
-@test "each example in the README has a test" {
-	[ "$(grep -c '^```.' "$top/README")" -eq 6 ]
 }
 
 @test "the README fits 80 columns and 110 lines, and its first 24 lines are enough to start" {
@@ -86,11 +80,6 @@ teardown_file() {
 	run -1 grep -vxFf outcomes figures
 	grep -F " $(grep -oE '[0-9.]+x worse' outcomes | sort -n | tail -n 1)" figures
 	run -1 grep -E '[0-9]\.[0-9]{2}|[0-9]{2}\.[0-9]' figures
-}
-
-@test "lines are stored and read back without any configuration" {
-	readme_block 1 >printed
-	run_printed
 }
 
 @test "old logs are imported, and searched by time, by word and by field" {
@@ -163,12 +152,6 @@ prints_both_files() {
 	OPTIONS="--drain $(sed -n 's/^OPTIONS=//p' etc/sub-orders.env)" TOPICS=orders \
 	    COMMAND=etc/sub-orders timeout 60 sh -c "${command//%i/orders}"
 	[ "$(hub-sub -s dead-letter --peek failed)" = garbage ]
-}
-
-@test "a good job runs, and a bad job is set aside" {
-	readme_block 3 | commands >script
-	[ "$(bash -e script)" = '{"id":1}' ]
-	[ "$(hub-sub --peek bad)" = garbage ]
 }
 
 @test "a failing job is retried until it is rejected" {

@@ -30,21 +30,6 @@ stand_in() {
 	chmod +x "bin/$1"
 }
 
-@test "each recipe has a test" {
-	diff <(sed -n 's/^\.Ss //p' "$top/man/bk-recipes.7" | sort) \
-	    <(sed -n 's/^@test "\([^":]*\): .*" {$/\1/p' "$top"/t/system/manual/{recipes,senders}.bats \
-		"$top"/t/install/systemd/{systemd,service-recipes}.bats \
-		"$top"/t/system/manual/{databases,log-tasks,mail}.bats | sort -u)
-}
-
-# run_recipe: runs the display that shows its output, and compares the output. The
-# cluster is created first, because the notice about that is not in the display.
-run_recipe() {
-	bk-add -q -m started setup
-	recipe >printed
-	run_printed
-}
-
 # local_recipe N: prints a display, with the test's directories and user.
 local_recipe() {
 	recipe "$1" | sed -E "s,/(var/log|var/lib|etc/bk|srv)/,$dir/,g; s,-o bk ,-o $(id -un) ,
@@ -74,48 +59,19 @@ follow() {
 	bk-read --match 'app.*.app.log' | cmp - <(zcat -f app.log.2.gz app.log.1 app.log)
 }
 
-@test "Find a request on all hosts: its lines are labelled and in time order" {
-	export XDG_STATE_HOME=$dir/state
-	printf '2025-03-09 14:00:0%s\n' '2 7f3a9c21 paid' '3 other' | bk-add --line-time app.web1
-	echo '2025-03-09 14:00:01 7f3a9c21 began' | bk-add --line-time app.web2
-	follow 2
-	follow 1 >found
-	[ "$(cut -d ' ' -f 1,5 found | xargs)" = 'app.web2: began app.web1: paid' ]
-}
-
-@test "Free disk space: a log is limited, and another and a subscription are removed" {
-	export XDG_STATE_HOME=$dir/state
-	bk-add -m recent app
-	bk-add -m unwanted scratch
-	hub-sub -s trial -c 0 orders
-	seq 7 | hub-pub orders
-	follow 1 >usage
-	grep ^scratch usage
-	[ "$(grep ^orders usage | cut -f 3)" = 7 ]
-	recipe 2 | sed 's/$/ -y/' | bash -e
-	follow 3
-	[ "$(bk-ledger logs -o '%n %e %a\n')" = "app 1 $((30 * 86400 * 1000))" ]
-	run -66 hub-sub -s trial --lag orders
-}
-
 @test "See stuck jobs: failed jobs are shown, retried and skipped" {
 	hub-sub -s billing -c 0 orders
 	printf '%s\n' one two | hub-pub orders
 	stand_in charge '[ ! -e fixed ] || exec xargs' 'exit 1'
 	start worker hub-sub -s billing --shared --retry-delay 1h orders -- charge
 	wait_until 60 eval '[ "$(hub-sub -s billing --list -o %e, orders)" = retry,retry, ]'
-	follow 1 >listed
+	follow 2 >listed
 	grep -P '^1\t.*\tretry\t1\t.*\t1$' listed
 	grep -x '2 two' listed
 	touch fixed
-	follow 2
+	follow 3
 	wait_until 60 eval '[ "$(hub-sub -s billing --lag orders)" = 0 ]'
 	[ "$(<worker.out)" = one ]
-}
-
-@test "Encryption: an entry can be read only with the key" {
-	run_recipe
-	run -77 bk-read diary
 }
 
 @test "Python: a message is acknowledged only after it has been handled" {
@@ -325,14 +281,6 @@ follow() {
 	start builder bash -e script
 	wait_until 60 grep -q ' refs/heads/main$' pushed
 	grep -q "$(git -C work rev-parse HEAD)" pushed
-}
-
-@test "tar and zstd: a stored archive can be listed" {
-	mkdir etc
-	echo text >etc/passwd
-	recipe >script
-	run -0 bash -e script
-	[ "$output" = $'etc/\netc/passwd' ]
 }
 
 # redirect_ssh: makes "ssh HOST" reach a private sshd, whatever HOST is.

@@ -1,23 +1,11 @@
 #!/usr/bin/env bats
-# Runs the commands of bk-tour(7) in order, and compares their output with the page.
-# systemd.bats runs the commands that need systemd.
+# Runs the commands of bk-tour(7) for three machines, and compares their output with the page.
+# examples.bats types those for one machine, and server.bats runs those that need systemd.
 # limit: 180 s
 # suite: ops
 
 load ../../lib/shell/common
 load ../../lib/shell/examples
-
-# part TITLE...: prints all displays under the given headings, in order.
-part() {
-	local title n text
-	for title; do
-		for ((n = 1; ; n++)); do
-			text=$(display bk-tour.7 "$title" $n)
-			[ -n "$text" ] || break
-			printf '%s\n' "$text"
-		done
-	done
-}
 
 # columns: squeezes tabs and spaces to one space, because the formatted page has no
 # tabs.
@@ -25,42 +13,13 @@ columns() {
 	tr -s '\t ' ' '
 }
 
-# kill_and_wait SIGNAL PID: a killed process needs time to exit, and a script reaches
-# its next command sooner than a reader of the page does.
-kill_and_wait() {
-	kill "$1" "$2" && wait_until 60 has_ended "$2"
-}
-
 # output_matches_page: runs the commands in the file "printed", and checks that they
 # print exactly the output shown there. A busy machine can add a warning about slow hubs.
 output_matches_page() {
-	{
-		declare -p idle_pipe
-		declare -f wait_until fail has_ended kill_and_wait
-		commands <printed | sed 's/^kill /kill_and_wait /'
-	} >script
+	commands <printed >script
 	bash script 2>&1 | grep -v ': no hub is responding$' | columns >got
-	grep -v '^\$ ' printed | columns | sed "s,~/.local/state,$XDG_STATE_HOME," >want
+	grep -v '^\$ ' printed | columns >want
 	diff want got
-}
-
-@test "the examples for one machine print the output shown" {
-	part 'Writing and reading' 'Named logs and ledgers' 'Following a log' \
-	    'Killing a bookie' 'Acknowledgements and exit status' Topics >printed
-	output_matches_page
-}
-
-@test "log files are imported, and read by time and by word" {
-	bk-add -q -m started setup
-	part 'Importing log files' 'Asking by time, and searching' >printed
-	output_matches_page
-}
-
-@test "a delayed job runs, and a failed job is requeued" {
-	bk-add -q -m started setup
-	part 'A delayed job' 'A failed job' | sed 's/--delay 10s/--delay 1s/; /\\$/ { N; s/\\\n//; }' \
-	    >printed
-	output_matches_page
 }
 
 # start_server NAME: a bookie stands in for this machine. The tests in t/install/systemd run
@@ -78,7 +37,6 @@ is_written() {
 }
 
 @test "the examples for three machines work, and survive a killed bookie" {
-	has_displays bk-tour.7 18
 	start_zookeeper
 	export BK_CLUSTER=zk://$ZK/ledgers
 	bk-ledger cluster init
@@ -115,7 +73,7 @@ is_written() {
 	start repair bk-ledger replicate --follow
 
 	start hub hub-relay --listen 127.0.0.1:0
-	part Topics >printed
+	display bk-tour.7 Topics >printed
 	wait_until 60 hub-pub --probe health
 	output_matches_page
 	display bk-tour.7 'Topics in the cluster' 1 >printed

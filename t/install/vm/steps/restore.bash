@@ -12,8 +12,8 @@ works
 
 seq 100 | bk-add other
 follow display 'BACKING UP' 1
-follow display 'Restoring one log' 1
-stores app-again /var/log/app.log
+edit='s, backups$, /srv/backup,' follow display 'Restoring one log' 1
+stores app-restored /var/log/app.log
 # The bookie of the temporary cluster must have exited before the restore below.
 within 600 prints 2 pgrep -cx bk-bookied
 edit='s/+%M/+35/' follow display 'Dumping the metadata' 1

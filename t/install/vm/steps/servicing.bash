@@ -14,7 +14,7 @@ within 180 has_two_copies
 follow quoted 'Collecting logs from many machines' bk-read | grep 'round 1 ' >/dev/null
 follow display 'Collecting logs from many machines'
 [[ $(bk-ledger logs -o '%a\n' app.guest) = 2592000000 ]]
-edit='s/billing/audit/; s/orders/jobs/' follow display MONITORING
+follow display MONITORING
 follow quoted MONITORING '--list subscriptions'
 follow quoted 'Servicing a machine' replicate
 follow advice 'repair is suspended'
