@@ -1,7 +1,7 @@
 """Checks that a run without a fault raises no alarm.
 
-The seeds 9, 20, 31 and so on have no fault, and fail on any warning. If the machine stalls
-for 2 s, the test counts a fault and ignores the alarms of that run.
+The seeds 9, 20, 31 and so on have no fault, and fail on any warning. If the machine
+stalls for 2 s, the test counts a fault and ignores the alarms of that run.
 """
 
 import os

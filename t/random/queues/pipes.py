@@ -2,8 +2,8 @@
 hub-sub is stopped, or the queue is empty.
 
 Each reader prints the number of every line that it processes. The checker compares those
-numbers with the lines that the queue still has. No unprocessed line may be lost, and only a
-failed reader with a buffer may repeat any. The test needs a running hub.
+numbers with the lines that the queue still has. No unprocessed line may be lost, and
+only a failed reader with a buffer may repeat any. The test needs a running hub.
 """
 
 import random
