@@ -10,6 +10,8 @@
 #define NAME_BYTES 64   /* A longer key is not listed. */
 /* The keys of later entries are not listed, because that is slow. */
 #define LISTED_ENTRIES 1000
+/* A thread leaves this many entries to the main survey, each with the rest of its batch. */
+constexpr size_t EARLY_ENTRIES = 4;
 
 struct key_survey {
 	const char *const *keys;
@@ -90,6 +92,42 @@ bool
 key_survey_is_complete(const struct key_survey *s)
 {
 	return (s->missing == 0);
+}
+
+static uint64_t
+bit_of(size_t key)
+{
+	return (UINT64_C(1) << key % UINT64_WIDTH);
+}
+
+bool
+key_survey_sight(struct key_survey *s, struct bk_bytes payload,
+    const struct bk_bytes *values, struct key_sighting *sighting)
+{
+	bool is_early = s->missing > 0 && s->nentries < EARLY_ENTRIES;
+
+	if (is_early || (s->missing > 0 && s->names.end == 0))
+		(void)key_survey_add(s, payload);
+	if (is_early)
+		return (false);
+	sighting->may_have_names |= s->missing == 0 || s->names.end > 0;
+	for (size_t i = 0; i < s->nkeys; i++)
+		if (values[i].data != nullptr)
+			sighting->keys |= bit_of(i);
+	return (true);
+}
+
+bool
+key_survey_may_learn(const struct key_survey *s,
+    const struct key_sighting *sighting, size_t first)
+{
+	if (s == nullptr || s->missing == 0)
+		return (false);
+	for (size_t i = 0; i < s->nkeys; i++)
+		if (!s->is_seen[i] && (sighting->keys & bit_of(first + i)) != 0)
+			return (true);
+	return (s->nentries < LISTED_ENTRIES ||
+	    (s->names.end == 0 && sighting->may_have_names));
 }
 
 static bool

@@ -148,8 +148,6 @@ accept_subtotal(void *arg, const void *counts)
 	struct filter *f = arg;
 	const struct subtotal *sub = counts;
 	const struct run *run = f->source->run;
-	bool surveys_keys = run->format_keys != nullptr &&
-	    !key_survey_is_complete(run->format_keys);
 
 	if (run->stop || f->window->past_until)
 		return (false);
@@ -157,7 +155,8 @@ accept_subtotal(void *arg, const void *counts)
 		f->window->skip -= sub->nentries;
 		return (true);
 	}
-	return (f->window->skip == 0 && !surveys_keys &&
+	return (f->window->skip == 0 &&
+	    !key_survey_may_learn(run->format_keys, &sub->tally.sighting, 0) &&
 	    print_subtotal(&f->merge.print, sub));
 }
 

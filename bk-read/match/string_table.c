@@ -9,6 +9,7 @@
 
 #include "base/xalloc.h"
 
+#include <pthread.h>
 #include <sodium.h>
 #include <stdlib.h>
 
@@ -19,13 +20,21 @@ struct string_slot {
 	uint32_t item; /* The item's index plus 1, or 0 in a free slot. */
 };
 
+/* All tables have the same key, so that a string's hash is valid in each of them. */
+static uint8_t hash_key[crypto_shorthash_KEYBYTES];
+
+static void
+choose_hash_key(void)
+{
+	randombytes_buf(hash_key, sizeof(hash_key));
+}
+
 static uint32_t
-hash_of(const struct string_table *t, struct bk_bytes s)
+hash_of(struct bk_bytes s)
 {
 	uint8_t hash[crypto_shorthash_BYTES];
 
-	static_assert(sizeof(t->seed) == crypto_shorthash_KEYBYTES, "seed");
-	(void)crypto_shorthash(hash, s.data, s.len, t->seed);
+	(void)crypto_shorthash(hash, s.data, s.len, hash_key);
 	return (bk_be32_get(hash));
 }
 
@@ -50,8 +59,6 @@ grow(struct string_table *t)
 	size_t nslots = t->nslots > 0 ? 2 * t->nslots : SLOTS_MIN;
 	struct string_slot *slots = xcalloc(nslots, sizeof(*slots));
 
-	if (t->nslots == 0)
-		randombytes_buf(t->seed, sizeof(t->seed));
 	for (size_t i = 0; i < t->nslots; i++) {
 		size_t at = t->slots[i].hash;
 
@@ -66,15 +73,13 @@ grow(struct string_table *t)
 	t->nslots = nslots;
 }
 
-struct string_item *
-string_table_add(struct string_table *t, struct bk_bytes s)
+static struct string_item *
+add(struct string_table *t, struct bk_bytes s, uint32_t hash)
 {
 	struct string_slot *slot;
-	uint32_t hash;
 
 	if (2 * t->n >= t->nslots)
 		grow(t);
-	hash = hash_of(t, s);
 	if ((slot = probe(t, s, hash))->item != 0)
 		return (&t->items[slot->item - 1]);
 	if (s.len >= UINT32_MAX - t->nbytes)
@@ -90,11 +95,50 @@ string_table_add(struct string_table *t, struct bk_bytes s)
 	return (&t->items[t->n - 1]);
 }
 
+struct string_item *
+string_table_add(struct string_table *t, struct bk_bytes s)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	if (t->nslots == 0)
+		(void)pthread_once(&once, choose_hash_key);
+	return (add(t, s, hash_of(s)));
+}
+
+void
+string_table_join(struct string_table *t, const struct string_table *other,
+    string_join_fn *joined, void *arg)
+{
+	constexpr size_t PREFETCH_DISTANCE = 8;
+	/* In the order of their slots, the strings would crowd one part of `t`. */
+	uint32_t *hashes =
+	    xcalloc(other->n + 1 + PREFETCH_DISTANCE, sizeof(*hashes));
+
+	for (size_t i = 0; i < other->nslots; i++)
+		hashes[other->slots[i].item] = other->slots[i].hash;
+	for (size_t i = 0; i < other->n; i++) {
+		struct bk_bytes s = string_of(other, &other->items[i]);
+
+		if (!joined(arg, add(t, s, hashes[i + 1]), &other->items[i]))
+			break;
+		__builtin_prefetch(&t->slots[hashes[i + 1 + PREFETCH_DISTANCE] &
+		    (t->nslots - 1)]);
+	}
+	free(hashes);
+}
+
 size_t
 string_table_size(const struct string_table *t)
 {
 	return (t->nbytes + t->n * sizeof(*t->items) +
 	    t->nslots * sizeof(*t->slots));
+}
+
+void
+string_table_finish(struct string_table *t)
+{
+	free(t->slots);
+	t->slots = nullptr;
 }
 
 void

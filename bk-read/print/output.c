@@ -331,6 +331,12 @@ output_fields(const struct output *out)
 	return (out->fields);
 }
 
+const struct bk_bytes *
+output_values(const struct output *out)
+{
+	return (out->values);
+}
+
 struct bk_bytes
 output_stats_value(const struct output *out, bool *is_unread)
 {

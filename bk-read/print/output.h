@@ -31,6 +31,8 @@ void output_warn_unread(const struct output *out, const struct options *o);
 int64_t output_nunread(const struct output *out);
 /* Returns the parser for the keys of -o and --stats, or NULL if there are none. */
 struct fields *output_fields(const struct output *out);
+/* Returns their values in the entry that output_render() has just seen. */
+const struct bk_bytes *output_values(const struct output *out);
 /* With --stats, returns its key's value in the entry that output_render() has just seen.
  * Sets *is_unread if the value is absent because the key lies beyond a flaw in JSON. */
 struct bk_bytes output_stats_value(const struct output *out, bool *is_unread);

@@ -7,6 +7,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+constexpr uint8_t DEFERRED_PER_ROW = 64;
+
 static bool
 is_absent(struct bk_bytes value)
 {
@@ -37,17 +39,22 @@ slot_of(const struct stats *s, size_t row, enum amount_kind kind)
 					  &s->rows[row].numbers);
 }
 
+static void
+add_row_if_new(struct stats *s, size_t row)
+{
+	if (row < s->nrows)
+		return;
+	XARRAY_GROW(s->rows, s->nrows);
+	s->rows[s->nrows++] = (struct stats_row){0};
+	s->size += sizeof(*s->rows);
+}
+
 /* Returns a summary, which no longer counts in s->size, or NULL when out of memory. */
 static struct summary *
 begin_change(struct stats *s, size_t row, enum amount_kind kind)
 {
 	struct summary **summary;
 
-	if (row == s->nrows) {
-		XARRAY_GROW(s->rows, s->nrows);
-		s->rows[s->nrows++] = (struct stats_row){0};
-		s->size += sizeof(*s->rows);
-	}
 	summary = slot_of(s, row, kind);
 	if (*summary == NULL)
 		*summary = xcalloc(1, sizeof(**summary));
@@ -55,15 +62,59 @@ begin_change(struct stats *s, size_t row, enum amount_kind kind)
 	return (*summary);
 }
 
-bool
-stats_add(struct stats *s, size_t row, const struct amount *a)
+static bool
+add_number(struct stats *s, size_t row, enum amount_kind kind,
+    const struct number *n)
 {
-	struct summary *summary = begin_change(s, row, a->kind);
+	struct summary *summary = begin_change(s, row, kind);
 
-	if (summary == nullptr || !summary_add(summary, &a->number))
+	if (summary == nullptr || !summary_add(summary, n))
 		return (false);
 	s->size += summary_size(summary);
 	return (true);
+}
+
+bool
+stats_add(struct stats *s, size_t row, const struct amount *a)
+{
+	add_row_if_new(s, row);
+	return (add_number(s, row, a->kind, &a->number));
+}
+
+bool
+stats_defer(struct stats *s, size_t row, const struct amount *a)
+{
+	const struct number *n = &a->number;
+	size_t len = n->sign != 0 ? (size_t)(n->end - n->digits) : 0;
+	struct deferred_amount *d;
+
+	if (row == s->nrows) {
+		XARRAY_GROW(s->deferred_per_row, s->nrows);
+		s->deferred_per_row[row] = 0;
+	}
+	add_row_if_new(s, row);
+	if (s->deferred_per_row[row] == DEFERRED_PER_ROW ||
+	    len > sizeof(d->digits))
+		return (add_number(s, row, a->kind, n));
+	s->deferred_per_row[row]++;
+	XARRAY_GROW(s->deferred, s->ndeferred);
+	d = &s->deferred[s->ndeferred++];
+	/* The exponent fits, because of summary_accepts(). Zero does not use it. */
+	*d = (struct deferred_amount){(uint32_t)row, (int16_t)n->exponent,
+	    (int8_t)n->sign, (uint8_t)a->kind, (uint8_t)len, {}};
+	if (len > 0)
+		memcpy(d->digits, n->digits, len);
+	s->size += sizeof(*d);
+	return (true);
+}
+
+bool
+stats_join_deferred(struct stats *s, size_t row,
+    const struct deferred_amount *d)
+{
+	return (add_number(s, row, d->kind,
+	    &(struct number){d->sign, d->exponent, d->digits,
+		d->digits + d->len}));
 }
 
 static bool
@@ -84,6 +135,7 @@ join_summary(struct stats *s, size_t row, enum amount_kind kind,
 bool
 stats_join_row(struct stats *s, size_t row, const struct stats_row *other)
 {
+	add_row_if_new(s, row);
 	return (join_summary(s, row, AMOUNT_NUMBER, other->numbers) &&
 	    join_summary(s, row, AMOUNT_DURATION, other->durations));
 }
@@ -149,4 +201,6 @@ stats_fini(struct stats *s)
 	for (size_t i = 0; i < AMOUNT_KINDS; i++)
 		skipped_values_fini(&s->by_kind[i]);
 	free(s->rows);
+	free(s->deferred);
+	free(s->deferred_per_row);
 }

@@ -10,6 +10,14 @@ struct stats_row {
 	struct summary *numbers, *durations; /* NULL while they are empty. */
 };
 
+/* An amount that is in no summary yet. */
+struct deferred_amount {
+	uint32_t row;
+	int16_t exponent;
+	int8_t sign;
+	uint8_t kind, len, digits[15];
+};
+
 /* A zeroed struct is empty. */
 struct stats {
 	struct stats_row *rows;
@@ -18,6 +26,10 @@ struct stats {
 	int64_t nunread; /* The entries with the key beyond a flaw in JSON. */
 	struct skipped_values by_kind[AMOUNT_KINDS];
 	enum amount_kind kind; /* The choice of stats_finish(). */
+	/* The amounts of stats_defer(), and their number in each row. */
+	struct deferred_amount *deferred;
+	size_t ndeferred;
+	uint8_t *deferred_per_row;
 };
 
 /* Counts an entry's value, whose data is NULL without the key. Returns whether it is an
@@ -27,8 +39,14 @@ bool stats_parse(struct stats *s, struct bk_bytes value, bool is_unread,
 /* Adds an amount to a row, which is new if it equals s->nrows. Returns false when out of
  * memory. */
 bool stats_add(struct stats *s, size_t row, const struct amount *a);
-/* Like stats_add(), for all amounts in a row of another struct. */
+/* Like stats_add(), in a struct that will be joined to another. The first amounts of a row are
+ * only stored, because that costs less than making a summary and joining it. */
+bool stats_defer(struct stats *s, size_t row, const struct amount *a);
+/* Like stats_add(), for the summaries in a row of another struct. */
 bool stats_join_row(struct stats *s, size_t row, const struct stats_row *other);
+/* Like stats_add(), for an amount that another struct has deferred. */
+bool stats_join_deferred(struct stats *s, size_t row,
+    const struct deferred_amount *d);
 /* Adds what stats_parse() has counted in `later`. */
 void stats_join_skipped(struct stats *s, const struct stats *later);
 /* Chooses the kind, and warns of the values that it leaves out. */

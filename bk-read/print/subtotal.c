@@ -16,8 +16,9 @@ struct subtotals {
 	struct output *out;
 	/* The parser of `out` if it shares a scan, or NULL. */
 	struct fields *follower;
-	/* Until this thread has seen each key, the main thread may still be looking for it. */
+	/* Tells which entries the main thread's survey of the output keys needs. */
 	struct key_survey *keys;
+	bool has_one_row; /* Each match only adds 1 to the same row. */
 };
 
 bool
@@ -70,7 +71,9 @@ subtotals_new(struct run *run)
 	const struct options *o = run->o;
 	struct subtotals *s = xmalloc(sizeof(*s));
 
-	*s = (struct subtotals){run, .out = output_new(o)};
+	*s = (struct subtotals){run, .out = output_new(o),
+	    .has_one_row = o->printer.format == nullptr &&
+		o->stats == nullptr && o->every == 0 && !o->journal};
 	if (s->out == nullptr ||
 	    (o->matcher != nullptr &&
 		(s->matcher = matcher_ops.copy(o->matcher)) == nullptr) ||
@@ -112,12 +115,28 @@ test(void *state, struct bk_bytes payload)
 static bool
 may_cause_warning(struct subtotals *s, const struct bk_read_entry *e)
 {
-	if (s->keys != nullptr && !key_survey_is_complete(s->keys)) {
-		(void)key_survey_add(s->keys, e->payload);
-		return (true);
-	}
 	return ((s->run->o->by_time && e->time_ms == BK_TIME_UNKNOWN) ||
 	    (s->unless != nullptr && unless_was_unjudged(s->unless)));
+}
+
+/* Returns false if the entry is left to the main thread. */
+static bool
+add_to_row(struct subtotals *s, struct tally *t, const struct bk_read_entry *e,
+    const char *log)
+{
+	int64_t nunread = output_nunread(s->out);
+
+	if (s->follower != nullptr)
+		fields_expect_same_entry(s->follower);
+	if (tally_render(t, s->out, e, e->header.ledger_id, log, -1) != 1 ||
+	    output_nunread(s->out) != nunread)
+		return (false);
+	if (s->keys != nullptr &&
+	    !key_survey_sight(s->keys, e->payload, output_values(s->out),
+		&t->sighting))
+		return (false);
+	tally_add_rendered(t, s->out, e);
+	return (true);
 }
 
 static bool
@@ -126,7 +145,6 @@ count(void *state, void **counts, const struct bk_read_entry *e,
 {
 	struct subtotals *s = state;
 	struct subtotal *sub = *counts;
-	int64_t nunread = output_nunread(s->out);
 
 	if (may_cause_warning(s, e))
 		return (false);
@@ -134,15 +152,10 @@ count(void *state, void **counts, const struct bk_read_entry *e,
 		*counts = sub = xcalloc(1, sizeof(*sub));
 		tally_init_part(&sub->tally, s->run);
 	}
-	if (sub->tally.has_failed)
+	if (s->has_one_row && sub->tally.last != nullptr)
+		sub->tally.last->count++;
+	else if (sub->tally.has_failed || !add_to_row(s, &sub->tally, e, log))
 		return (false);
-	if (s->follower != nullptr)
-		fields_expect_same_entry(s->follower);
-	if (tally_render(&sub->tally, s->out, e, e->header.ledger_id, log,
-		-1) != 1 ||
-	    output_nunread(s->out) != nunread)
-		return (false);
-	tally_add_rendered(&sub->tally, s->out, e);
 	sub->nentries++;
 	sub->nbytes += (int64_t)e->payload.len;
 	return (true);

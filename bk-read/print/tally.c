@@ -167,13 +167,6 @@ stats_row_of(const struct tally *t, struct string_item *item)
 	return ((size_t)item->count - 1);
 }
 
-static bool
-surveys_stats_key(const struct tally *t)
-{
-	return (
-	    t->stats_key != nullptr && !key_survey_is_complete(t->stats_key));
-}
-
 static void
 summarize_value(struct tally *t, const struct output *out,
     struct bk_bytes payload)
@@ -182,13 +175,14 @@ summarize_value(struct tally *t, const struct output *out,
 	struct bk_bytes value = output_stats_value(out, &is_unread);
 	struct string_item *item;
 	struct amount amount;
+	auto add = t->is_part ? stats_defer : stats_add;
 
-	if (surveys_stats_key(t))
+	if (t->stats_key != nullptr && !key_survey_is_complete(t->stats_key))
 		(void)key_survey_add(t->stats_key, payload);
 	if (!stats_parse(&t->stats, value, is_unread, &amount))
 		return;
 	if ((item = find_item(t)) != NULL &&
-	    stats_add(&t->stats, stats_row_of(t, item), &amount))
+	    add(&t->stats, stats_row_of(t, item), &amount))
 		check_size(t);
 	else
 		fail_for_memory(t);
@@ -236,36 +230,71 @@ tally_add(struct tally *t, struct output *out, const struct bk_read_entry *e,
 	return (true);
 }
 
-/* Returns false when out of memory. */
+struct join {
+	struct tally *total;
+	const struct tally *part;
+	size_t *
+	    rows; /* For each row of the part's `stats`, its row in the total. */
+};
+
+/* Returns whether the tally can go on after a step of a join. */
 static bool
-join_item(struct tally *t, const struct tally *part,
-    const struct string_item *item)
+end_step(struct tally *t, bool has_succeeded)
 {
-	t->last = string_table_add(&t->counts, string_of(&part->counts, item));
-	if (t->last == nullptr)
-		return (false);
-	if (t->run->o->stats != nullptr)
-		return (stats_join_row(&t->stats, stats_row_of(t, t->last),
-		    &part->stats.rows[item->count - 1]));
-	t->last->count += item->count;
-	return (true);
+	if (has_succeeded)
+		check_size(t);
+	else
+		fail_for_memory(t);
+	return (!t->has_failed);
+}
+
+static bool
+join_item(void *arg, struct string_item *own, const struct string_item *other)
+{
+	const struct join *j = arg;
+	struct tally *t = j->total;
+	size_t row = (size_t)other->count - 1;
+
+	if ((t->last = own) == nullptr)
+		return (end_step(t, false));
+	if (t->run->o->stats == nullptr) {
+		own->count += other->count;
+		return (end_step(t, true));
+	}
+	j->rows[row] = stats_row_of(t, own);
+	return (end_step(t,
+	    stats_join_row(&t->stats, j->rows[row],
+		&j->part->stats.rows[row])));
+}
+
+static void
+join_rows(struct tally *t, const struct tally *part)
+{
+	const struct stats *s = &part->stats;
+	struct join j = {t, part, xcalloc(s->nrows + 1, sizeof(*j.rows))};
+
+	string_table_join(&t->counts, &part->counts, join_item, &j);
+	for (size_t i = 0; i < s->ndeferred && !t->has_failed; i++)
+		(void)end_step(t,
+		    stats_join_deferred(&t->stats, j.rows[s->deferred[i].row],
+			&s->deferred[i]));
+	free(j.rows);
 }
 
 bool
 tally_join(struct tally *t, const struct tally *part)
 {
 	assert(part->is_part && !t->is_part);
-	if (part->has_failed || surveys_stats_key(t))
+	if (part->has_failed ||
+	    key_survey_may_learn(t->stats_key, &part->sighting,
+		t->run->o->output_keys.n - 1))
 		return (false);
 	t->untimed += part->untimed;
 	stats_join_skipped(&t->stats, &part->stats);
 	if (part->from != INT64_MAX)
 		cover(t, part->from, part->to);
-	for (size_t i = 0; i < part->counts.n && !t->has_failed; i++)
-		if (join_item(t, part, &part->counts.items[i]))
-			check_size(t);
-		else
-			fail_for_memory(t);
+	if (!t->has_failed)
+		join_rows(t, part);
 	return (true);
 }
 
@@ -334,6 +363,8 @@ tally_finish(struct tally *t)
 		    t->untimed);
 	if (t->run->o->stats != NULL)
 		finish_stats(t);
+	/* Sorting takes about as much memory as this frees. */
+	string_table_finish(&t->counts);
 	if (t->counts.n > 1)
 		qsort_r(t->counts.items, t->counts.n, sizeof(*t->counts.items),
 		    compare_items, t);

@@ -2,6 +2,7 @@
 #ifndef READ_TALLY_H
 #define READ_TALLY_H
 
+#include "bk-read/fields/key_survey.h"
 #include "bk-read/match/string_table.h"
 #include "bk-read/print/output.h"
 #include "bk-read/print/stats.h"
@@ -14,6 +15,8 @@ struct tally {
 	struct string_table counts;
 	struct stats stats;
 	struct key_survey *stats_key; /* Reveals a misspelled key of --stats. */
+	struct key_sighting
+	    sighting; /* In a part, it covers all output keys. */
 	struct bk_buf key;
 	struct string_item *last; /* The item that was counted last, or NULL. */
 	int64_t start, end;       /* The interval of that item. */

@@ -103,3 +103,14 @@ counts() {
 	)
 	[ "$(wc -l <got)" = 150000 ]
 }
+
+# bats test_tags=quick
+@test "the threads do not hide a rare key, or the only keys, from the warnings" {
+	single_copy_cluster
+	sed '120000s/$/ rare=7/' lines | bk-add log
+	bk-read --tally -o '%{rare}' log 2>&1 | diff - <(printf '149999\t\n1\t7\n')
+	bk-read --stats rare -o '%{k}' log 2>&1 | cut -f 1,2 | diff - <(printf '1\t7\n')
+	sed '120000!s/=/ /g' lines | bk-add plain
+	run -0 --separate-stderr bk-read --tally -o '%{absent}' plain
+	[[ $stderr = *"lacks the key 'absent'; its keys include n" ]]
+}
