@@ -22,15 +22,22 @@ constexpr size_t SCAN_BYTES = 256 * 1024 * 1024;
 struct names {
 	char texts[NAMES_MAX][NAME_BYTES + 1];
 	size_t lengths[NAMES_MAX], n;
+	size_t parts[NAMES_MAX]; /* The number of dots, plus 1. */
 };
 
 struct field_list {
 	const struct field_options *o;
 	struct fields *scanner;
-	struct names groups, found;
-	/* It has the keys `wanted`, and is kept while the entries have the same names. */
+	/* The names of the entry begin with the `ngroups` of --grep. Those of an earlier entry
+	 * remain valid up to the index `nknown`. */
+	struct names found;
+	size_t ngroups, nknown;
+	/* It has the first `nkeys` names, and is kept while the entries have the same. */
 	struct fields *reader;
-	struct names wanted;
+	size_t nkeys;
+	/* Each of those names as JSON with a colon, from its offset up to the next one. */
+	struct bk_buf labels;
+	size_t label_offsets[NAMES_MAX + 1];
 	const char *keys[NAMES_MAX];
 	size_t entry_bytes,
 	    budget; /* The budget is what remains of SCAN_BYTES. */
@@ -61,14 +68,6 @@ name_at(const struct names *names, size_t i)
 	    names->lengths[i]});
 }
 
-static void
-copy_names(struct names *to, const struct names *from)
-{
-	to->n = from->n;
-	memcpy(to->texts, from->texts, from->n * sizeof(*from->texts));
-	memcpy(to->lengths, from->lengths, from->n * sizeof(*from->lengths));
-}
-
 /* Returns false if the budget does not allow for this many bytes. */
 static bool
 spend(struct field_list *l, size_t bytes)
@@ -90,6 +89,12 @@ add_name(void *arg, struct bk_bytes name)
 	if (l->has_omitted &&
 	    (found->n == NAMES_MAX || l->budget < l->entry_bytes))
 		return;
+	if (found->n < l->nknown &&
+	    bk_bytes_equal(name, name_at(found, found->n))) {
+		if (spend(l, found->parts[found->n] * l->entry_bytes))
+			found->n++;
+		return;
+	}
 	for (size_t i = 0; i < found->n; i++)
 		if (bk_bytes_equal(name, name_at(found, i)))
 			return;
@@ -103,7 +108,10 @@ add_name(void *arg, struct bk_bytes name)
 		return;
 	memcpy(found->texts[found->n], name.data, name.len);
 	found->texts[found->n][name.len] = '\0';
+	found->parts[found->n] = parts;
 	found->lengths[found->n++] = name.len;
+	l->nknown = found->n;
+	l->nkeys = 0;
 }
 
 /* Adds PREFIX.name for the members of an object, and descends into those that are objects,
@@ -170,10 +178,10 @@ field_list_new(const struct field_options *o)
 	fields_watch(l->scanner, add_name, l);
 	l->scanner->object_watcher = add_members;
 	for (size_t i = 0; i < NAMES_MAX; i++)
-		l->keys[i] = l->wanted.texts[i];
+		l->keys[i] = l->found.texts[i];
 	for (size_t i = 0; i < o->grep.n; i++)
 		add_groups(l, o->grep.values[i]);
-	copy_names(&l->groups, &l->found);
+	l->ngroups = l->found.n;
 	return (l);
 }
 
@@ -185,21 +193,30 @@ field_list_free(struct field_list *l)
 	fields_free(l->scanner);
 	fields_free(l->reader);
 	bk_buf_fini(&l->member_name);
+	bk_buf_fini(&l->labels);
 	free(l);
+}
+
+static void
+make_labels(struct field_list *l)
+{
+	l->labels.end = 0;
+	for (size_t i = 0; i < l->nkeys; i++) {
+		xcheck(bk_json_string(&l->labels, name_at(&l->found, i)));
+		xbuf_put_u8(&l->labels, ':');
+		l->label_offsets[i + 1] = l->labels.end;
+	}
 }
 
 /* Returns the values of the names that were found, or nullptr when out of memory. */
 static const struct bk_bytes *
 read_values(struct field_list *l, struct bk_bytes payload)
 {
-	bool is_same = l->reader != nullptr && l->found.n == l->wanted.n;
-
-	for (size_t i = 0; is_same && i < l->found.n; i++)
-		is_same = strcmp(l->found.texts[i], l->wanted.texts[i]) == 0;
-	if (!is_same) {
+	if (l->nkeys != l->found.n || l->reader == nullptr) {
 		fields_free(l->reader);
-		copy_names(&l->wanted, &l->found);
-		l->reader = fields_new(l->o, l->keys, l->wanted.n);
+		l->nkeys = l->found.n;
+		l->reader = fields_new(l->o, l->keys, l->nkeys);
+		make_labels(l);
 	}
 	return (l->reader != nullptr ?
 		fields_read(l->reader, payload, nullptr) :
@@ -229,10 +246,12 @@ put_object(struct field_list *l, const struct bk_bytes *values, bool is_base64,
     struct bk_buf *out)
 {
 	auto put_value = is_base64 ? bk_json_base64 : bk_json_string;
+	const char *start = is_base64 ? "\"fields_b64\":{" : "\"fields\":{";
+	const size_t *offsets = l->label_offsets;
 	bool ok = true;
-	xbuf_printf(out, "\"fields%s\":{", is_base64 ? "_b64" : "");
 	int nothers = 0;
 
+	xbuf_put(out, start, strlen(start));
 	for (size_t i = 0, n = 0; ok && i < l->found.n; i++) {
 		if (values[i].data == nullptr ||
 		    is_parent(&l->found, values, i))
@@ -243,8 +262,8 @@ put_object(struct field_list *l, const struct bk_bytes *values, bool is_base64,
 			nothers++;
 		else
 			ok = (n++ == 0 || bk_buf_put_u8(out, ',') == 0) &&
-			    bk_json_string(out, name_at(&l->found, i)) == 0 &&
-			    bk_buf_put_u8(out, ':') == 0 &&
+			    bk_buf_put(out, l->labels.data + offsets[i],
+				offsets[i + 1] - offsets[i]) == 0 &&
 			    put_value(out, values[i]) == 0;
 	}
 	if (ok) {
@@ -261,7 +280,7 @@ field_list_put(struct field_list *l, struct bk_bytes payload,
 	const struct bk_bytes *values = nullptr;
 	int nbinary;
 
-	copy_names(&l->found, &l->groups);
+	l->found.n = l->ngroups;
 	l->entry_bytes = payload.len;
 	l->budget = SCAN_BYTES;
 	l->has_omitted = false;

@@ -202,15 +202,15 @@ first_object(const uint8_t *p, const uint8_t *end)
 static inline bool
 read_final_object(struct fields *f, struct bk_bytes text)
 {
-	struct object o;
+	const struct object *o;
 
 	if (text.data > f->line.data && text.data[-1] == '=')
 		return (false);
-	json_object_scan(f, &o, text);
-	if (o.scan.flaw != NULL ||
-	    skip_blanks(o.scan.at, o.scan.end) != o.scan.end)
+	o = json_object_scan(f, text);
+	if (o->scan.flaw != NULL ||
+	    skip_blanks(o->scan.at, o->scan.end) != o->scan.end)
 		return (false);
-	json_object_offer(f, &o, RANK_FINAL_OBJECT, (struct bk_bytes){0});
+	json_object_offer(f, o, RANK_FINAL_OBJECT, (struct bk_bytes){0});
 	return (true);
 }
 
@@ -225,6 +225,7 @@ read_line(struct fields *f, struct bk_bytes line, bool is_journal)
 
 	f->line = line;
 	f->noted_end = line.data;
+	f->nknown = 0;
 	for (struct key *k = f->keys; k < f->keys + f->n; k++)
 		k->rank = RANK_NONE;
 	if (object < end) {
@@ -309,7 +310,7 @@ fields_read(struct fields *f, struct bk_bytes payload, const char **failure)
 	bool has_failed;
 
 	f->missing = f->n;
-	f->scanned.object.text.data = nullptr;
+	f->scanned.is_complete = false;
 	for (size_t i = 0; i < f->n; i++) {
 		f->values[i].data = f->keys[i].unread_line.data = NULL;
 		f->keys[i].array.at = NULL;

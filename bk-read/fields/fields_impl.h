@@ -67,10 +67,22 @@ constexpr size_t SCANNED_MEMBERS = 32;
 struct scanned {
 	/* Whether a key of this parser or of a follower begins with this byte. */
 	bool initials[UINT8_MAX + 1];
-	/* Its text has NULL data unless `members` has all members with such a key. */
 	struct object object;
+	/* It is of the current entry, and `members` has all members with such a key. */
+	bool is_complete;
 	struct bk_json_member members[SCANNED_MEMBERS];
 	size_t n;
+};
+
+constexpr size_t KNOWN_OBJECTS = 8;
+constexpr size_t KNOWN_MEMBERS = 16;
+
+/* The first members of an object in which a key has been looked up. */
+struct known_object {
+	struct bk_bytes text;
+	struct bk_json_member members[KNOWN_MEMBERS];
+	size_t n;
+	struct bk_json_scan rest; /* It continues after those members. */
 };
 
 struct fields {
@@ -102,6 +114,9 @@ struct fields {
 	const struct scanned *leader;
 	bool has_leader_scanned;
 	struct scanned scanned;
+	/* The last objects of the `nknown` in the current line. */
+	struct known_object known[KNOWN_OBJECTS];
+	size_t nknown;
 };
 
 /* Compiles the expressions of --grep, and keeps those in which a key names a group. */
@@ -112,8 +127,9 @@ void groups_read(struct fields *f, struct bk_bytes text,
 
 /* Returns whether a brace is followed by a quoted key and a colon. */
 bool json_begins_object(const uint8_t *brace, const uint8_t *end);
-/* Reads the members of the object with which `text` begins. */
-void json_object_scan(struct fields *f, struct object *o, struct bk_bytes text);
+/* Reads the members of the object with which `text` begins. The result is valid until the next
+ * scan. */
+const struct object *json_object_scan(struct fields *f, struct bk_bytes text);
 /* Offers the members of the object that was scanned last. Unless `pair` is empty, the object
  * is the value of that key, and PAIR.name is offered too. */
 void json_object_offer(struct fields *f, const struct object *o, enum rank rank,

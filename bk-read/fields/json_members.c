@@ -1,6 +1,8 @@
 /* json_members.c - takes fields from a JSON object, which may be flawed or cut off. */
 #include "bk-read/fields/fields_impl.h"
 
+#include <sys/param.h>
+
 bool
 json_begins_object(const uint8_t *brace, const uint8_t *end)
 {
@@ -22,19 +24,44 @@ next_member(struct fields *f, struct bk_json_scan *s, struct bk_json_member *m)
 	return (is_complete);
 }
 
+/* Scans an object of the current line only once, however many keys lead through it. */
+static const struct known_object *
+know_object(struct fields *f, struct bk_bytes text)
+{
+	struct known_object *o = f->known;
+	struct bk_json_scan s;
+
+	for (; o < f->known + MIN(f->nknown, KNOWN_OBJECTS); o++)
+		if (o->text.data == text.data && o->text.len == text.len)
+			return (o);
+	o = &f->known[f->nknown++ % KNOWN_OBJECTS];
+	o->text = text;
+	o->rest = s = bk_json_scan(text);
+	for (o->n = 0; s.closer == '}' && o->n < KNOWN_MEMBERS &&
+	     bk_json_next_lenient(&s, &o->members[o->n]) &&
+	     !o->members[o->n].key_has_escapes;
+	     o->n++)
+		o->rest = s;
+	return (o);
+}
+
 /* Returns the last complete member with this name. Sets *broken to the rest of the text if
  * the member with the flaw has the name. */
 static struct bk_bytes
 last_member(struct fields *f, struct bk_bytes object, struct bk_bytes name,
     struct bk_bytes *broken)
 {
-	struct bk_json_scan s = bk_json_scan(object);
+	const struct known_object *o = know_object(f, object);
+	struct bk_json_scan s = o->rest;
 	struct bk_bytes value = {0};
 	struct bk_json_member m;
 
 	*broken = value;
 	if (s.closer != '}')
 		return (value);
+	for (size_t i = 0; i < o->n; i++)
+		if (bk_bytes_equal(o->members[i].key, name))
+			value = o->members[i].value;
 	while (next_member(f, &s, &m))
 		if (bk_bytes_equal(m.key, name))
 			value = m.value;
@@ -119,14 +146,15 @@ scan_members(struct fields *f, struct bk_bytes text)
 	struct bk_json_scan *scan = &s->object.scan;
 
 	s->object.text = text;
-	*scan = bk_json_scan(text);
+	s->is_complete = true;
+	bk_json_scan_object(scan, text);
 	for (s->n = 0;;) {
 		s->n += bk_json_next_plain(scan, s->initials, s->members + s->n,
 		    SCANNED_MEMBERS - s->n);
 		if (s->n == SCANNED_MEMBERS) {
 			note_members(f, s);
 			s->n = 0;
-			s->object.text.data = nullptr;
+			s->is_complete = false;
 		} else if (bk_json_next_lenient(scan, &s->members[s->n])) {
 			s->n++;
 		} else {
@@ -135,11 +163,11 @@ scan_members(struct fields *f, struct bk_bytes text)
 	}
 }
 
-void
-json_object_scan(struct fields *f, struct object *o, struct bk_bytes text)
+const struct object *
+json_object_scan(struct fields *f, struct bk_bytes text)
 {
 	const struct scanned *s = f->leader;
-	bool is_known = f->has_leader_scanned &&
+	bool is_known = f->has_leader_scanned && s->is_complete &&
 	    s->object.text.data == text.data && s->object.text.len == text.len;
 
 	for (struct key *k = f->keys; k < f->keys + f->n; k++) {
@@ -151,7 +179,7 @@ json_object_scan(struct fields *f, struct object *o, struct bk_bytes text)
 		s = &f->scanned;
 	}
 	note_members(f, s);
-	*o = (struct object){text, s->object.scan};
+	return (&s->object);
 }
 
 /* Returns whether `name` is the key, or its part after one of its dots. */

@@ -140,23 +140,22 @@ take_object(struct scan *s, const uint8_t *p, struct bk_bytes pair)
 {
 	bool follows_key = p > s->f->line.data && p[-1] == '=', is_last;
 	const uint8_t *end;
-	struct object o;
+	const struct object *o = json_object_scan(s->f, between(p, s->end));
 	bool is_final;
 
-	json_object_scan(s->f, &o, between(p, s->end));
-	end = o.scan.flaw == NULL ? o.scan.at : bk_json_object_end(o.text);
+	end = o->scan.flaw == NULL ? o->scan.at : bk_json_object_end(o->text);
 	is_last =
 	    end != NULL ? skip_blanks(end, s->end) == s->end : !s->has_pairs;
 	is_final = is_last && !follows_key && !s->is_quoted &&
 	    (end != NULL || !follows_access_line(s, p));
-	json_object_offer(s->f, &o, is_final ? RANK_FINAL_OBJECT : RANK_OBJECT,
+	json_object_offer(s->f, o, is_final ? RANK_FINAL_OBJECT : RANK_OBJECT,
 	    pair);
 	if (end != NULL)
 		return (end);
 	scan_text(&(struct scan){s->f, s->end, s->end, RANK_INNER_PAIR,
 		      .is_quoted = s->is_quoted, .is_in_object = true,
 		      .is_cut = is_last},
-	    o.scan.at);
+	    o->scan.at);
 	return (s->end);
 }
 

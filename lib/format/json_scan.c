@@ -12,6 +12,7 @@
 #define DEPTH_MAX 2048
 #define REPLACEMENT 0xfffd
 #define INLINE static inline __attribute__((always_inline))
+#define RARELY(condition) __builtin_expect(condition, 0)
 
 #ifdef __SSE2__
 /* Return a bit for each quote and backslash in the 16 bytes from p on. */
@@ -226,6 +227,20 @@ skip_digits(const uint8_t *p, const uint8_t *end)
 {
 	const uint8_t *first = p;
 
+#ifdef __SSE2__
+	/* The processor would mispredict the end of the loop below. */
+	if (end - p >= (ptrdiff_t)sizeof(__m128i)) {
+		__m128i v = _mm_loadu_si128((const void *)p);
+		unsigned others = (unsigned)_mm_movemask_epi8(
+		    _mm_cmplt_epi8(v, _mm_set1_epi8('0')) |
+		    _mm_cmpgt_epi8(v, _mm_set1_epi8('9')));
+
+		if ((others & 1) != 0)
+			return (nullptr);
+		if (others != 0)
+			return (p + (unsigned)__builtin_ctz(others));
+	}
+#endif
 	while (p < end && *p >= '0' && *p <= '9')
 		p++;
 	return (p > first ? p : NULL);
@@ -325,7 +340,7 @@ static __attribute__((noinline)) const uint8_t *
 skip_nested(const uint8_t *p, const uint8_t *end, bool is_lenient,
     const uint8_t **flaw)
 {
-	uint8_t closers[DEPTH_MAX - 1] = {0};
+	uint8_t closers[DEPTH_MAX - 1];
 	struct bk_json_member m;
 	size_t depth = 0;
 
@@ -406,26 +421,35 @@ struct specials {
 
 constexpr ptrdiff_t BLOCK = 64;
 
+#ifdef __SSE2__
+INLINE uint64_t
+block_specials(const uint8_t *p)
+{
+	return (vector_specials(p) | vector_specials(p + 16) << 16 |
+	    (uint64_t)(vector_specials(p + 32) | vector_specials(p + 48) << 16)
+		<< 32);
+}
+#endif
+
 INLINE void
 load_block(struct specials *s, const uint8_t *block)
 {
-	ptrdiff_t len = s->end - block < BLOCK ? s->end - block : BLOCK;
+	ptrdiff_t len = s->end - block;
 
 	s->block = block;
-	s->unvisited = 0;
 #ifdef __SSE2__
+	if (__builtin_expect(len >= BLOCK, 1)) {
+		s->unvisited = block_specials(block);
+		return;
+	}
 	/* The last block is loaded together with the bytes before it. */
-	if (block + len - s->start >= BLOCK) {
-		const uint8_t *p = block + len - BLOCK;
-
-		s->unvisited = (vector_specials(p) |
-				   (uint64_t)vector_specials(p + 16) << 16 |
-				   (uint64_t)vector_specials(p + 32) << 32 |
-				   (uint64_t)vector_specials(p + 48) << 48) >>
-		    (BLOCK - len);
+	if (s->end - s->start >= BLOCK) {
+		s->unvisited = block_specials(s->end - BLOCK) >> (BLOCK - len);
 		return;
 	}
 #endif
+	len = len < BLOCK ? len : BLOCK;
+	s->unvisited = 0;
 	for (const uint8_t *p = block;
 	     (p = find_special(p, block + len)) < block + len; p++)
 		s->unvisited |= UINT64_C(1) << (p - block);
@@ -437,7 +461,7 @@ next_special(struct specials *s)
 {
 	const uint8_t *p;
 
-	while (__builtin_expect(s->unvisited == 0, 0)) {
+	while (RARELY(s->unvisited == 0)) {
 		if (s->end - s->block <= BLOCK)
 			return (s->end);
 		load_block(s, s->block + BLOCK);
@@ -451,49 +475,60 @@ size_t
 bk_json_next_plain(struct bk_json_scan *s, const bool initials[UINT8_MAX + 1],
     struct bk_json_member *members, size_t max)
 {
-	const uint8_t *p = s->at, *end = s->end, *last = nullptr;
+	/* The brace or comma before the next member. */
+	const uint8_t *p = s->at - !s->has_begun, *end = s->end, *first = p;
 	struct specials specials = {.start = p, .end = end};
-	size_t n = 0;
+	struct bk_json_member *m = members;
+	const uint8_t *limit; /* No key ends beyond it. */
 
-	if (p == end || (s->has_begun && *p != ','))
+	if (end - p < 8 || max == 0 || (s->has_begun && *p != ','))
 		return (0);
+	limit = end - 4;
 	load_block(&specials, p);
-	for (p += s->has_begun; n < max; p++) {
-		const uint8_t *key = next_special(&specials);
-		const uint8_t *key_end = next_special(&specials), *value;
+	while (p < limit) {
+		const uint8_t *key = p + 2, *key_end, *value, *next;
 
-		if (end - key_end < 4 || *key != '"' ||
-		    (key != p && (key != p + 1 || *p != ' ')) ||
-		    memcmp(key_end, "\":", 2) != 0)
+		if (RARELY(p[1] != '"')) {
+			if (memcmp(p + 1, " \"", 2) != 0)
+				break;
+			key++;
+		}
+		(void)next_special(&specials);
+		key_end = next_special(&specials);
+		if (RARELY(key_end > limit || memcmp(key_end, "\":", 2) != 0))
 			break;
 		value = key_end + 2;
-		if (*value == ' ')
-			value++;
-		if (*value == '"') {
+		if (*value == '"' || (*value == ' ' && *++value == '"')) {
 			(void)next_special(&specials);
-			p = next_special(&specials);
-			if (p == end || *p++ != '"')
+			next = next_special(&specials);
+			if (RARELY(next == end || *next++ != '"'))
 				break;
-		} else if ((p = skip_scalar(value, end)) == nullptr) {
+		} else if ((next = skip_scalar(value, end)) == nullptr) {
 			break;
 		}
-		if (p == end || (*p != ',' && *p != '}'))
+		if (RARELY(next == end))
 			break;
-		if (initials[key[1]])
-			members[n++] =
-			    (struct bk_json_member){.key = {key + 1,
-							(size_t)(key_end - key -
-							    1)},
-				.value = {value, (size_t)(p - value)}};
-		last = p;
-		if (*p != ',')
-			break;
+		if (RARELY(*next != ',')) {
+			if (*next != '}')
+				break;
+			limit = first; /* This member is the last. */
+		}
+		p = next;
+		if (RARELY(initials[*key])) {
+			m->key =
+			    (struct bk_bytes){key, (size_t)(key_end - key)};
+			m->key_has_escapes = false;
+			m->value =
+			    (struct bk_bytes){value, (size_t)(p - value)};
+			if (++m == members + max)
+				break;
+		}
 	}
-	if (last != nullptr) {
-		s->at = last;
+	if (p != first) {
+		s->at = p;
 		s->has_begun = true;
 	}
-	return (n);
+	return ((size_t)(m - members));
 }
 
 bool

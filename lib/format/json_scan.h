@@ -48,6 +48,17 @@ struct bk_json_member {
 
 /* Begin to read the object or array that `text` should be. */
 struct bk_json_scan bk_json_scan(struct bk_bytes text);
+/* The same for a text that begins with a brace. It is faster, because it copies no struct. */
+static inline void
+bk_json_scan_object(struct bk_json_scan *s, struct bk_bytes text)
+{
+	s->at = text.data + 1;
+	s->end = text.data + text.len;
+	s->closer = '}';
+	s->has_begun = s->is_valid = false;
+	s->flaw = nullptr;
+}
+
 /* Read the next member or element. Return false at the end or at an error. */
 bool bk_json_next(struct bk_json_scan *s, struct bk_json_member *m);
 

@@ -82,12 +82,19 @@ bk_batch_reader_fini(struct bk_batch_reader *r)
 	*r = (struct bk_batch_reader){0};
 }
 
-/* Read a payload length, which is a varint. The common one-byte case is handled
- * inline. */
+/* Read a payload length, which is a varint. The common ones of one and two bytes are
+ * handled inline. */
 static inline uint64_t
 get_length(struct bk_cursor *c)
 {
-	return (c->p < c->end && *c->p < 0x80 ? *c->p++ : bk_cursor_varint(c));
+	const uint8_t *p = c->p;
+
+	if (p < c->end && *p < 0x80)
+		return (*c->p++);
+	if (c->end - p < 2 || p[1] >= 0x80)
+		return (bk_cursor_varint(c));
+	c->p += 2;
+	return ((p[0] & 0x7fU) | (unsigned)p[1] << 7);
 }
 
 /* Decode a signed difference that is stored as a zigzag varint, and return

@@ -109,7 +109,8 @@ static void
 test_plain(void)
 {
 	static const char *const values[] = {"\"\"", "\"a,b\"", "7", "-1.5e3",
-	    "null", " \"sixteen letters.\"", " 0", "\"\\\"\"", "[1]",
+	    "null", "12345678901234567890.5", " \"sixteen letters.\"", " 0",
+	    "\"\\\"\"", "[1]",
 	    "\"This string is so long that a block of 64 bytes can lie inside it.\""};
 	size_t nplain = 0;
 
