@@ -104,9 +104,9 @@ explain_where(struct sources *all)
 
 	(void)output_flush(all->printer.out);
 	has_unread_key = where_report(run->o->where);
-	if (!has_searched || run->nread > 0 || !bk_log_shows(BK_LOG_WARNING) ||
-	    (sample = sample_new(run->o, lists_values)) == NULL)
+	if (!has_searched || run->nread > 0 || !bk_log_shows(BK_LOG_WARNING))
 		return;
+	sample = sample_new(run->o, lists_values);
 	for (size_t i = 0; i < n; i++)
 		sample_add(sample, &all->items[i * run->n / n]->select);
 	/* A key beyond a flaw in JSON would wrongly be reported as missing. */

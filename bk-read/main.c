@@ -216,9 +216,8 @@ on_store_failed(void *arg, enum bk_status status)
 	run_stop(run);
 }
 
-/* In a tally or on a terminal, looks for the keys of -o. Returns false when out of
- * memory. */
-static bool
+/* In a tally or on a terminal, looks for the keys of -o. */
+static void
 survey_format_keys(struct run *run)
 {
 	const struct options *o = run->o;
@@ -226,10 +225,9 @@ survey_format_keys(struct run *run)
 
 	if (n == 0 || !bk_log_shows(BK_LOG_WARNING) ||
 	    (!o->tally && !isatty(STDERR_FILENO)))
-		return (true);
+		return;
 	run->format_keys =
 	    key_survey_new(&o->field_options, o->output_keys.values, n);
-	return (run->format_keys != NULL);
 }
 
 /* glibc reserves 64 MiB of address space for the heap of each thread. If that space is
@@ -277,7 +275,8 @@ prepare(struct sources *all)
 	all->run.stop = reads_nothing(o);
 	all->printer.round =
 	    xnonnull(bk_timer_new(all->run.s->loop, resume_printing, all));
-	if (!survey_format_keys(&all->run) || !create_sieve(all))
+	survey_format_keys(&all->run);
+	if (!create_sieve(all))
 		return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
 	/* A search can be silent for long, so its progress appears between the matches. */
 	all->printer.shares_terminal = (o->matcher != NULL || o->tally) &&

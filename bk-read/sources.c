@@ -77,8 +77,6 @@ find_source(const struct sources *all, const char *source)
 
 	return (found != NULL ? *found : NULL);
 }
-
-/* Returns NULL when out of memory. */
 static struct pipeline *
 add_source(struct sources *all, const char *source)
 {
@@ -91,7 +89,8 @@ add_source(struct sources *all, const char *source)
 	all->items[all->run.n++] = p;
 	if (all->run.o->follow || all->run.o->merge)
 		all->run.concurrent = MAX(all->run.n, all->run.concurrent);
-	return (tsearch(p, &all->by_name, compare_sources) != NULL ? p : NULL);
+	(void)xnonnull(tsearch(p, &all->by_name, compare_sources));
+	return (p);
 }
 
 /* The functions below run the fibers. */
@@ -172,12 +171,6 @@ start_part(void *arg, struct bk_log_ranges *part)
 	struct sources *all = whole->all;
 	struct pipeline *p = add_source(all, log->name);
 
-	if (p == NULL) {
-		bk_ranges_fini(part);
-		all->run.status = bk_runtime_fail(BK_ENOMEM, "%s", log->name);
-		run_stop(&all->run);
-		return;
-	}
 	p->select.part = *part;
 	p->select.source.index = log->index;
 	p->select.source.is_matched = log->is_matched;
@@ -218,28 +211,26 @@ matches(const struct listing *l, const char *name)
 
 /* Adds a matching log, unless it is known. If a known log was deleted, starts to
  * read the new log of that name. */
-static enum bk_status
+static void
 add_match(const struct listing *l, const char *name)
 {
 	struct sources *all = l->finder->all;
 	struct pipeline *p = find_source(all, name);
 
 	if (p == NULL) {
-		if ((p = add_source(all, name)) == NULL)
-			return (BK_ENOMEM);
+		p = add_source(all, name);
 		p->select.source.is_matched = true;
 	} else if (p->select.deleted && !p->has_fiber) {
 		p->select.reading.done = p->select.reading.following = false;
 		p->select.window.since = p->select.o->since;
 	} else {
-		return (BK_OK);
+		return;
 	}
 	if (l->follows) {
 		p->select.is_new = true;
 		all->started = all->run.n;
 		start_source(p);
 	}
-	return (BK_OK);
 }
 
 static enum bk_status
@@ -255,7 +246,7 @@ list_matches(struct listing *l)
 	l->nlogs = logs.nchildren;
 	for (size_t i = 0; status == BK_OK && i < logs.nchildren; i++)
 		if (matches(l, logs.children[i]))
-			status = add_match(l, logs.children[i]);
+			add_match(l, logs.children[i]);
 	bk_node_fini(&logs);
 	return (status);
 }
@@ -299,7 +290,7 @@ add_matches(struct sources *all)
 	const struct options *o = all->run.o;
 	struct listing l = {all->finder, .used = xcalloc(o->npatterns, 1)};
 	int64_t began = bk_clock_now();
-	enum bk_status status = l.used != NULL ? list_matches(&l) : BK_ENOMEM;
+	enum bk_status status = list_matches(&l);
 
 	while (status == BK_OK && o->wait && !o->discovers && !all->run.stop &&
 	    memchr(l.used, 0, o->npatterns) != NULL &&
@@ -381,8 +372,7 @@ sources_list(struct sources *all)
 	/* Logs and parts that appear later must find the others taking turns. */
 	all->run.concurrent = o->discovers || parts_are_possible(o) ? 2 : 1;
 	for (int i = 0; i < o->nsources; i++)
-		if (add_source(all, o->sources[i]) == NULL)
-			return (bk_runtime_fail(BK_ENOMEM, "%s", o->target));
+		(void)add_source(all, o->sources[i]);
 	if (o->npatterns == 0)
 		return (EX_OK);
 	all->finder = xcalloc(1, sizeof(*all->finder));

@@ -59,13 +59,13 @@ put_members(void *arg, struct bk_buf *out)
 	const struct bk_hub_message *m = &l->row.message;
 
 	xcheck(bk_json_name(out, "topic", bk_text_bytes(l->o->topic)));
-	if (bk_json_number(out, "id", (int64_t)m->id) == -1 ||
-	    bk_json_time(out, m->time_ms) == -1 ||
-	    bk_json_number(out, "due_ts", l->row.due_ms) == -1)
-		return (-1);
+	xcheck(bk_json_number(out, "id", (int64_t)m->id));
+	xcheck(bk_json_time(out, m->time_ms));
+	xcheck(bk_json_number(out, "due_ts", l->row.due_ms));
 	xcheck(bk_json_iso_time(out, "due", l->row.due_ms));
 	xcheck(bk_headers_put_members(m->header, out));
-	return (bk_json_number(out, "size", (int64_t)m->body.len));
+	xcheck(bk_json_number(out, "size", (int64_t)m->body.len));
+	return (0);
 }
 
 static void

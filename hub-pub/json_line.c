@@ -21,8 +21,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-
-#define NO_MEMORY "out of memory"
 #define NUL_ESCAPE "\\u0000"
 #define DECODE_FLAGS \
 	(JSON_ALLOW_NUL | JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL)
@@ -56,8 +54,7 @@ unescape(struct bk_bytes text, struct bk_buf *out)
 	bk_buf_commit(out, bk_json_unescape(text, to));
 }
 
-/* Replace `out` with a decoded string. Return false if `string` is not base64, or
- * when out of memory. */
+/* Replace `out` with a decoded string. Return false if `string` is not base64. */
 static bool
 decode_base64(struct json_line *j, struct bk_bytes string, struct bk_buf *out)
 {
@@ -308,17 +305,17 @@ append_normal(const char *text, size_t len, void *normal)
 static const char *
 get_parts_of_tree(struct json_line *j, const json_t *object)
 {
-	const char *why = NO_MEMORY;
+	const char *why;
 	struct bk_buf normal = {};
 	struct members line;
 
 	if (!json_is_object(object))
 		return ("the line is not a JSON object");
-	if (json_dump_callback(object, append_normal, &normal, JSON_COMPACT) ==
-	    0) {
-		(void)find_members(bk_buf_content(&normal), &line);
-		why = get_parts(j, &line);
-	}
+	xcheck(
+	    json_dump_callback(object, append_normal, &normal, JSON_COMPACT));
+	(void)find_members(bk_buf_content(&normal), &line);
+	why = get_parts(j, &line);
+
 	bk_buf_fini(&normal);
 	return (why);
 }

@@ -1,7 +1,7 @@
 /* boots.c - orders the boots of the journal, and finds the first entry. */
 #include "bk-add/bk-journal/boots.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 
 #include <bsd/string.h>
 #include <stdio.h>
@@ -261,8 +261,7 @@ on_boot(void *arg, struct bk_bytes line)
 
 	if (line.len != ID_SIZE - 1)
 		return (true);
-	if ((o->is_stale = BK_ARRAY_GROW(o->boots, o->nboots) == -1))
-		return (false);
+	XARRAY_GROW(o->boots, o->nboots);
 	o->boots[o->nboots] = (struct stamp){0};
 	memcpy(o->boots[o->nboots++].boot, line.data, line.len);
 	return (true);
@@ -275,8 +274,6 @@ boots_query(struct outline *o, struct journalctl *c,
 	enum bk_status status = journalctl_query(c, 0,
 	    (const char *[]){"--field=_BOOT_ID", NULL}, on_boot, o);
 
-	if (o->is_stale)
-		return (journalctl_out_of_memory(c));
 	for (size_t i = 0; i < o->nboots && status == BK_OK; i++) {
 		char option[ID_SIZE + 8], cursor[BK_CURSOR_SIZE] = "";
 		struct stamp last, *boot = &o->boots[i];

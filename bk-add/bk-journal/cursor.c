@@ -153,10 +153,8 @@ cursor_search(struct bk_runtime *s, const struct options *o,
 		found->was_found = true;
 		b.status = bk_journal_read_end(b.reader, o->params.keyring,
 		    o->feed.input.framing.max, &found->at);
-		if (b.status == BK_OK) {
+		if (b.status == BK_OK)
 			read_searched(bk_reader_meta(b.reader), o, found);
-			b.status = BK_OK;
-		}
 		read_omitted(bk_reader_meta(b.reader), found);
 	}
 	return (backward_close(&b) == BK_ENONAME ? BK_OK : b.status);

@@ -92,8 +92,7 @@ set_cut(struct cut_streams *s, struct stream_name name, bool is_cut)
 	size_t i = index_of(s, name);
 
 	if (is_cut && i == s->n) {
-		s->all = rules_require(
-		    xreallocarray(s->all, i + 1, sizeof(*s->all)));
+		s->all = xreallocarray(s->all, i + 1, sizeof(*s->all));
 		s->all[s->n++] = name;
 	} else if (!is_cut && i < s->n) {
 		s->all[i] = s->all[--s->n];

@@ -280,10 +280,7 @@ journal_new(struct bk_runtime *s, const struct options *o,
 	j->tail = (struct tail){.child = j->child, .filter = &j->filter};
 	/* Each user has a file, and all of them are read at once. */
 	(void)bk_daemon_raise_descriptors();
-	if (j->wake != NULL)
-		return (j);
-	free(j);
-	return (NULL);
+	return (j);
 }
 
 void

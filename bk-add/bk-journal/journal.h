@@ -14,8 +14,7 @@ struct journal;
 /* The functions of this tracker take a struct journal. */
 extern const struct tracker journal_tracker;
 
-/* The reader calls bk_ingest_resume(feed) whenever there may be more input.
- * Return NULL if out of memory. */
+/* The reader calls bk_ingest_resume(feed) whenever there may be more input. */
 struct journal *journal_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed);
 void journal_free(struct journal *j);

@@ -138,15 +138,10 @@ words_add(struct words *w, const char *format, ...)
 {
 	char **all = xreallocarray(w->all, w->n + 2, sizeof(*all));
 	va_list arguments;
-	bool failed;
 
 	va_start(arguments, format);
-	failed = all == NULL || vasprintf(&all[w->n], format, arguments) == -1;
+	xcheck(vasprintf(&all[w->n], format, arguments) == -1);
 	va_end(arguments);
-	if (failed) {
-		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
-		exit(EX_OSERR);
-	}
 	all[++w->n] = NULL;
 	w->all = all;
 }

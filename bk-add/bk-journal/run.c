@@ -72,8 +72,8 @@ run(struct run *r)
 		return;
 	}
 	if (bk_ingest_start(f->feed, r->s->loop) == 0 &&
-	    exporter_attach(r->exporter, r->s->loop) == 0 &&
-	    (r->journal = journal_new(r->s, f->o, f->feed)) != NULL) {
+	    exporter_attach(r->exporter, r->s->loop) == 0) {
+		r->journal = journal_new(r->s, f->o, f->feed);
 		r->presence =
 		    presence_new(r->s, f->o, f->feed, journal_stats_has_log, f);
 		presence_watch_input(r->presence, find_journal_error);

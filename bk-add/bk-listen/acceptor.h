@@ -21,7 +21,8 @@ struct acceptor {
 	int64_t next_warning;
 };
 
-/* Prepare to accept on the stream sockets of `e`. Return -1 if out of memory. */
+/* Prepare to accept on the stream sockets of `e`. Return -1 if a socket cannot be
+ * watched. */
 int acceptor_init(struct acceptor *a, struct bk_loop *loop,
     const struct options *o, const struct endpoints *e, struct senders *senders,
     struct bk_http_server *http);

@@ -109,16 +109,14 @@ next_frame(struct decoder *d, struct bk_split_entry *cut)
 	return (BK_ENOENTRY);
 }
 
-static int
+static void
 put_lines(struct decoder *d, struct bk_bytes input)
 {
 	size_t len;
 
 	for (size_t at = 0; at < input.len; at += len) {
-		uint8_t *to = bk_splitter_reserve(d->lines, &len);
+		uint8_t *to = xnonnull(bk_splitter_reserve(d->lines, &len));
 
-		if (to == NULL)
-			return (-1);
 		len = MIN(len, input.len - at);
 		if (d->has_delimiter) {
 			memcpy(to, input.data + at, len);
@@ -129,7 +127,6 @@ put_lines(struct decoder *d, struct bk_bytes input)
 				(struct bk_bytes){input.data + at, len}));
 		}
 	}
-	return (0);
 }
 
 static enum bk_status
@@ -141,8 +138,7 @@ next_line(struct decoder *d, struct bk_input_item *item)
 		spec.split = spec.frees_buffer = true;
 		spec.input_name = d->sender;
 		d->lines = xnonnull(bk_splitter_new(&spec));
-		if (put_lines(d, bk_buf_content(&d->buf)) == -1)
-			return (BK_ENOMEM);
+		put_lines(d, bk_buf_content(&d->buf));
 		bk_buf_fini(&d->buf);
 	}
 	if (d->is_flushing)
@@ -231,13 +227,14 @@ decoder_next(struct decoder *d, struct bk_input_item *item)
 	return (status);
 }
 
-int
+void
 decoder_put(struct decoder *d, struct bk_bytes input)
 {
-	if (d->lines != NULL)
-		return (put_lines(d, input));
+	if (d->lines != NULL) {
+		put_lines(d, input);
+		return;
+	}
 	xbuf_put(&d->buf, input.data, input.len);
-	return (0);
 }
 
 void

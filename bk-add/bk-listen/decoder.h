@@ -33,8 +33,8 @@ struct decoder {
 };
 
 void decoder_fini(struct decoder *d);
-/* Add input after decoder_next() has run out of it. Return -1 if out of memory. */
-int decoder_put(struct decoder *d, struct bk_bytes input);
+/* Add input after decoder_next() has run out of it. */
+void decoder_put(struct decoder *d, struct bk_bytes input);
 /* Make decoder_next() return an incomplete entry too. More input may follow afterwards.
  * `is_complete` is true if the entry lacks only its delimiter. */
 void decoder_flush(struct decoder *d, bool is_complete);

@@ -267,22 +267,20 @@ take_body(struct http *h, struct post *p)
 	struct evbuffer *in = p->req->input_buffer;
 	enum bk_status status;
 
-	if (is_gzip(p->req))
-		status = http_gunzip(in, h->body, BODY_MAX);
-	else
-		status =
-		    evbuffer_add_buffer(h->body, in) == 0 ? BK_OK : BK_ENOMEM;
+	if (!is_gzip(p->req)) {
+		xcheck(evbuffer_add_buffer(h->body, in));
+		return (true);
+	}
+	status = http_gunzip(in, h->body, BODY_MAX);
 	if (status == BK_OK)
 		return (true);
 	(void)evbuffer_drain(h->body, evbuffer_get_length(h->body));
 	if (status == BK_ETOOBIG)
 		finish(h, p, HTTP_ENTITYTOOLARGE,
 		    "the decompressed body exceeds 32 MiB");
-	else if (status == BK_EPROTO)
+	else
 		finish(h, p, HTTP_BADREQUEST,
 		    "the gzip data is corrupt or truncated");
-	else
-		finish(h, p, HTTP_SERVUNAVAIL, "out of memory");
 	return (false);
 }
 
@@ -354,18 +352,19 @@ begin_turn(struct http *h)
 	return (true);
 }
 
-/* Give the decoder more of the body, or its end. Return -1 if out of memory. */
-static int
+/* Give the decoder more of the body, or its end. */
+static void
 feed_decoder(struct http *h)
 {
 	int n = evbuffer_remove(h->body, h->scratch, sizeof(h->scratch));
 
-	if (n > 0)
-		return (decoder_put(&h->decoder,
-		    (struct bk_bytes){h->scratch, (size_t)n}));
+	if (n > 0) {
+		decoder_put(&h->decoder,
+		    (struct bk_bytes){h->scratch, (size_t)n});
+		return;
+	}
 	h->is_flushed = true;
 	decoder_flush(&h->decoder, h->decoder.framing != FRAMING_OCTETS);
-	return (n);
 }
 
 enum bk_status
@@ -380,8 +379,7 @@ http_next(struct http *h, uint64_t taken, struct bk_input_item *item)
 		return (BK_ENOENTRY);
 	while ((status = decoder_next(&h->decoder, item)) == BK_ENOENTRY &&
 	    !h->is_flushed)
-		if (feed_decoder(h) == -1)
-			return (BK_ENOMEM);
+		feed_decoder(h);
 	if (status != BK_ENOENTRY)
 		return (status);
 	h->is_in_turn = false;

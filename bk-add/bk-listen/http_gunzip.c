@@ -32,8 +32,7 @@ inflate_member(struct gunzip *g, struct evbuffer *in, struct evbuffer *out,
 		       produced;
 
 		z->next_in = evbuffer_pullup(in, (ev_ssize_t)len);
-		if (z->next_in == NULL && len > 0)
-			return (BK_ENOMEM);
+		xcheck(z->next_in == NULL && len > 0);
 		z->avail_in = (uint32_t)len;
 		z->next_out = g->output;
 		z->avail_out = sizeof(g->output);
@@ -45,9 +44,8 @@ inflate_member(struct gunzip *g, struct evbuffer *in, struct evbuffer *out,
 			return (BK_EPROTO);
 		if (produced > max - evbuffer_get_length(out))
 			return (BK_ETOOBIG);
-		if (evbuffer_drain(in, len - z->avail_in) == -1 ||
-		    evbuffer_add(out, g->output, produced) == -1)
-			return (BK_ENOMEM);
+		(void)evbuffer_drain(in, len - z->avail_in);
+		xcheck(evbuffer_add(out, g->output, produced));
 	}
 	return (BK_OK);
 }
@@ -56,7 +54,7 @@ enum bk_status
 http_gunzip(struct evbuffer *in, struct evbuffer *out, size_t max)
 {
 	struct gunzip *g = xcalloc(1, sizeof(*g));
-	enum bk_status status = g != NULL ? BK_OK : BK_ENOMEM;
+	enum bk_status status = BK_OK;
 
 	while (status == BK_OK && evbuffer_get_length(in) > 0)
 		status = inflate_member(g, in, out, max);

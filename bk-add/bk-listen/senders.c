@@ -221,9 +221,7 @@ await_backlog(struct sender *c)
 	else if (c->had_backlog)
 		(void)poll(&(struct pollfd){c->fd, POLLIN, 0}, 1, TICK / BK_MS);
 }
-
-/* Return -1 if out of memory. */
-static int
+static void
 begin_turn(struct sender *c)
 {
 	uint8_t *data = c->s->scratch;
@@ -239,13 +237,13 @@ begin_turn(struct sender *c)
 		c->was_active = true;
 		c->must_end &= c->is_cut_off;
 		c->allowance -= MIN(c->allowance, (size_t)n);
-		return (decoder_put(&c->decoder, input));
+		decoder_put(&c->decoder, input);
+		return;
 	}
 	if (n != -1 || errno != EAGAIN || c->must_end)
 		end_input(c, n == 0);
 	else if (decoder_idle(&c->decoder) <= bk_clock_now())
 		decoder_end_record(&c->decoder);
-	return (0);
 }
 
 /* Give the sender with the longest incomplete entry a turn in which it hands that over. */
@@ -322,8 +320,8 @@ senders_next(struct senders *s, uint64_t taken, struct bk_input_item *item)
 		return (BK_ENOENTRY);
 	if (!s->is_in_turn && s->drain_end != 0)
 		await_backlog(c);
-	if (!s->is_in_turn && begin_turn(c) == -1)
-		return (BK_ENOMEM);
+	if (!s->is_in_turn)
+		begin_turn(c);
 	if ((status = decoder_next(&c->decoder, item)) == BK_OK ||
 	    status == BK_ENOMEM)
 		return (status);
@@ -498,10 +496,10 @@ senders_add(struct senders *s, int fd)
 	c->record_end = xnonnull(bk_timer_new(s->loop, on_record_end, c));
 	if ((c->watch = bk_fd_new(s->loop, fd, BK_READABLE, on_readable, c)) ==
 	    NULL) {
-		bk_log(BK_LOG_ERROR, "out of memory");
+		bk_log(BK_LOG_ERROR, "cannot watch a connection: %s",
+		    strerror(errno));
 		(void)close(fd);
-		if (c != NULL)
-			bk_timer_free(c->record_end);
+		bk_timer_free(c->record_end);
 		free(c);
 		return;
 	}

@@ -18,7 +18,7 @@ size_t senders_count(const struct senders *s);
 /* Return whether a sender has or wants a turn. */
 bool senders_are_ready(const struct senders *s);
 /* Get the next entry, which is valid until the next call. `taken` is the number of entries that
- * the writer has taken from all inputs. Return BK_OK, BK_ENOMEM, or BK_ENOENTRY at the end of
+ * the writer has taken from all inputs. Return BK_OK, or BK_ENOENTRY at the end of
  * each turn. */
 enum bk_status senders_next(struct senders *s, uint64_t taken,
     struct bk_input_item *item);

@@ -15,16 +15,6 @@
 #include <string.h>
 #include <sysexits.h>
 
-static void *
-require(void *memory)
-{
-	if (memory == NULL) {
-		bk_log(BK_LOG_ERROR, "%s", strerror(ENOMEM));
-		exit(EX_OSERR);
-	}
-	return (memory);
-}
-
 static bool
 exists(const char *path)
 {
@@ -52,8 +42,7 @@ by_text(const void *a, const void *b)
 static char *
 directory_of(const char *path)
 {
-	char *directory = require(xcalloc(strlen(path) + 1, 1)),
-	     *to = directory;
+	char *directory = xcalloc(strlen(path) + 1, 1), *to = directory;
 
 	for (const char *at = path; at < bk_base_name(path); at++)
 		if (at[0] != '/' || at[1] != '/')
@@ -77,15 +66,15 @@ is_same_directory(const char *a, const char *b)
 static struct selection *
 add_selection(struct selection **list, const char *text, bool is_directory)
 {
-	struct selection *s = require(xcalloc(1, sizeof(*s)));
-	char *to = s->pattern = require(xcalloc(strlen(text) + 1, 2));
+	struct selection *s = xcalloc(1, sizeof(*s));
+	char *to = s->pattern = xcalloc(strlen(text) + 1, 2);
 
 	for (const char *at = text; *at != '\0'; *to++ = *at++)
 		if (is_directory && strchr("*?[\\", *at) != NULL)
 			*to++ = '\\';
 	if (is_directory) {
 		*to = '*';
-		s->directory = require(xstrdup(text));
+		s->directory = xstrdup(text);
 	}
 	while (*list != NULL)
 		list = &(*list)->next;
@@ -140,7 +129,7 @@ select_files(struct operands *o, char **words, size_t n)
 			sort_names(s);
 		o->has_many |= s->nnames != 1 || s->next != NULL;
 	}
-	o->first = require(xstrdup(words[0]));
+	o->first = xstrdup(words[0]);
 }
 
 /* The functions below handle a log name without %f. */
@@ -175,9 +164,9 @@ find_original(char **files, size_t n)
 
 	for (size_t i = 0; i < n; i++)
 		if (are_versions(files[i], files, n))
-			return (require(xstrdup(files[i])));
+			return (xstrdup(files[i]));
 	for (const char *at = bk_base_name(*files) + 1; *at != '\0'; at++) {
-		path = require(xstrndup(*files, (size_t)(at - *files)));
+		path = xstrndup(*files, (size_t)(at - *files));
 		if (are_versions(path, files, n) && !exists(path))
 			return (path);
 		free(path);

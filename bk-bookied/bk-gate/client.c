@@ -65,7 +65,7 @@ open_store(struct gate_client *c)
 		return (BK_ESTORE);
 	c->rules = rules_peer_new(&c->tree, &gate->runtime->client, &c->peer,
 	    &c->session->account->growth);
-	return (c->rules != NULL ? BK_OK : BK_ENOMEM);
+	return (BK_OK);
 }
 
 static void

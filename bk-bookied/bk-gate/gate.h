@@ -198,7 +198,7 @@ enum bk_status gate_link_reserve(struct gate_session *s, size_t bytes);
 
 /* Functions in revocation.c. */
 
-/* Call this after gate_clients_init(). Return 0, or -1 when out of memory. */
+/* Call this after gate_clients_init(). Return 0, or -1 if its fiber cannot be started. */
 int gate_revocations_start(struct gate *gate);
 void gate_revocations_stop(struct gate *gate);
 

@@ -103,7 +103,7 @@ gate_report_new(struct bk_loop *loop, const char *cluster,
 		r->hosts = bk_zk_hosts_new(loop, uri.hosts, on_resolved, r);
 	}
 	bk_cluster_uri_fini(&uri);
-	if (r->timer == NULL || (is_zookeeper && r->hosts == NULL)) {
+	if (is_zookeeper && r->hosts == NULL) {
 		gate_report_cancel(r);
 		return (NULL);
 	}

@@ -69,8 +69,6 @@ gate_session_attach(struct gate_client *c, struct bk_bytes ticket,
 	struct gate_account *a = account_of(c);
 	struct gate_session *s;
 
-	if (a == NULL)
-		return (BK_ENOMEM);
 	gate_sessions_check_host(c->gate);
 	s = find(a, ticket);
 	if (s == NULL && a->nsessions >= gate_client_limit(c, BK_MAX_SESSIONS))

@@ -58,13 +58,6 @@ paths_state_dir(void)
 }
 
 static int
-out_of_memory(void)
-{
-	bk_log(BK_LOG_ERROR, "out of memory");
-	return (EX_OSERR);
-}
-
-static int
 copy(const struct bk_opt_list *list, char ***names, char ***current, size_t *n)
 {
 	size_t i;
@@ -141,52 +134,45 @@ copy_dirs(struct paths *p, const struct options *o)
 }
 
 /* Use `dir` as the only directory, and free it. */
-static int
+static void
 use_dir(struct paths *p, const struct options *o, char *dir)
 {
 	struct options own = *o;
 	const char *value = dir;
 
-	if (dir == NULL)
-		return (out_of_memory());
 	own.data = (struct bk_opt_list){&value, 1};
 	copy_dirs(p, &own);
 	free(dir);
-	return (0);
 }
 
 /* If no directory is configured, use the subdirectory of `state` that is named
  * after the bookie id. */
-static int
+static void
 default_dirs(struct paths *p, const struct options *o, const char *state)
 {
 	if (p->id == NULL)
 		p->id =
 		    bk_common.instance != NULL ? bk_common.instance : FIRST_ID;
-	return (use_dir(p, o, paths_join(state, p->id)));
+	use_dir(p, o, paths_join(state, p->id));
 }
 
 static int
 resolve_default(struct paths *p, const struct options *o)
 {
 	char *state = paths_state_dir();
-	int status;
 
 	if (state == NULL)
 		return (EX_CONFIG);
 	p->cluster = join3(LOCAL_PREFIX, state, "/store");
-	if (p->cluster == NULL)
-		status = out_of_memory();
-	else if (o->data.n > 0 || o->journal.n > 0) {
+	if (o->data.n > 0 || o->journal.n > 0)
 		copy_dirs(p, o);
-		status = 0;
-	} else
-		status = default_dirs(p, o, state);
+	else
+		default_dirs(p, o, state);
 	free(state);
-	return (status);
+	return (0);
 }
 
-static int
+static void
 resolve_configured(struct paths *p, const struct options *o)
 {
 	bool has_dirs = o->data.n > 0 || o->journal.n > 0;
@@ -196,14 +182,14 @@ resolve_configured(struct paths *p, const struct options *o)
 	p->cluster = xstrdup(bk_common.cluster);
 	if (has_dirs) {
 		copy_dirs(p, o);
-		return (0);
+		return;
 	}
-	return (use_dir(p, o, join3(INSTANCE_DIR, bk_common.instance, "")));
+	use_dir(p, o, join3(INSTANCE_DIR, bk_common.instance, ""));
 }
 
 /* Choose the default listen address. With the embedded metadata store, it is a
  * Unix socket, which the users of a shared store must be able to reach. */
-static int
+static void
 choose_socket(struct paths *p)
 {
 	const char *instance = bk_common.instance;
@@ -223,7 +209,6 @@ choose_socket(struct paths *p)
 	else
 		xasprintf(&p->listen, "unix:%s/bookie-%s.socket", store,
 		    p->id != NULL ? p->id : "local");
-	return (p->listen != NULL ? 0 : out_of_memory());
 }
 
 int
@@ -234,12 +219,11 @@ paths_resolve(struct paths *p, const struct options *o)
 	memset(p, 0, sizeof(*p));
 	p->id = o->id;
 	if (bk_common.cluster != NULL)
-		status = resolve_configured(p, o);
-	else
-		status = resolve_default(p, o);
-	if (status == 0)
-		status = choose_socket(p);
-	return (status);
+		resolve_configured(p, o);
+	else if ((status = resolve_default(p, o)) != 0)
+		return (status);
+	choose_socket(p);
+	return (0);
 }
 
 static void

@@ -51,7 +51,7 @@ void paths_explain_unwritable(const struct paths *p);
  * and return NULL.
  */
 char *paths_state_dir(void);
-/* Return "a/b", which the caller frees, or NULL if memory runs out. */
+/* Return "a/b", which the caller frees. */
 char *paths_join(const char *a, const char *b);
 bool paths_has_file(const char *dir, const char *name);
 

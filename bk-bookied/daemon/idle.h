@@ -31,9 +31,8 @@ struct idle_config {
 	void *arg;
 };
 
-/* Start checking periodically whether the bookie is idle. The objects that
- * `config` points to must outlive the returned object. Return NULL if memory
- * runs out. */
+/* Start checking periodically whether the bookie is idle. The objects that `config` points
+ * to must outlive the returned object. Return NULL if its fiber cannot be started. */
 struct idle *idle_new(const struct idle_config *config);
 /* Stop the periodic checks. */
 void idle_stop(struct idle *i);

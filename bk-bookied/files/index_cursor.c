@@ -163,7 +163,7 @@ index_entries_of_log(const struct index *ix, uint32_t log,
 	struct index_entry location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
+	while ((r = index_cursor_entry(c, &location)) == 1)
 		if (location.log == log)
 			index_entries_add(found, &location);
 	index_cursor_free(c);

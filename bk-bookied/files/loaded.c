@@ -194,7 +194,7 @@ loaded_batch_ids(struct bk_bytes batch, struct bk_zstd *z, struct bk_runs *ids)
 {
 	struct bk_batch_reader reader = {0};
 	const struct bk_batch_entry *e;
-	int r = open_batch(&reader, z, batch), error = r == -1 ? errno : ENOMEM;
+	int r = open_batch(&reader, z, batch), error = errno;
 
 	while (r == 0 && (e = bk_batch_next(&reader)) != NULL)
 		xcheck(
@@ -209,15 +209,13 @@ loaded_extent_ids(struct logs *logs, const struct index_entry *location,
     bool may_wait, struct bk_zstd *z, struct bk_runs *ids)
 {
 	struct loaded_extent *x;
-	int r;
+	int r = 0;
 
 	if (loaded_extent_read(logs, location, may_wait, &x) == -1)
 		return (-1);
-	if (index_entry_is_dense(location)) {
+	if (index_entry_is_dense(location))
 		xcheck(bk_runs_add(ids, location->first, location->last));
-		r = 0;
-		errno = ENOMEM;
-	} else
+	else
 		r = loaded_batch_ids(x->batch, z, ids);
 	loaded_extent_unref(x);
 	return (r);

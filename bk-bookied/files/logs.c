@@ -113,10 +113,10 @@ insert(struct logs *logs, struct log *log)
 	logs->bytes += log->bytes;
 }
 
-int
+void
 logs_add(struct logs *logs, const char *dir, uint32_t number, uint64_t bytes)
 {
-	return (logs_add_replacement(logs, dir, number, bytes, NULL, 0));
+	logs_add_replacement(logs, dir, number, bytes, NULL, 0);
 }
 
 void
@@ -295,12 +295,11 @@ logs_mark_replaced(struct logs *logs, uint32_t number)
 	(void)pthread_mutex_unlock(&logs->lock);
 }
 
-int
+void
 logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced)
 {
 	struct log *log = xmalloc(sizeof(*log));
-	int r = -1;
 
 	*log = (struct log){.dir = dir,
 	    .number = number,
@@ -313,9 +312,7 @@ logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
 	insert(logs, log);
 	for (size_t i = 0; i < nreplaced; i++)
 		add_replaced(logs, replaced[i]);
-	r = 0;
 	(void)pthread_mutex_unlock(&logs->lock);
-	return (r);
 }
 
 bool

@@ -35,8 +35,8 @@ struct damage *logs_damage(struct logs *logs);
  * and so notices if the file was deleted. */
 void logs_close_idle(struct logs *logs, uint32_t number);
 
-/* Add a finished log of the given size. Return -1 if memory runs out. */
-int logs_add(struct logs *logs, const char *dir, uint32_t number,
+/* Add a finished log of the given size. */
+void logs_add(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes);
 /* Remove a log from the manifest, the set and the disk. Current users can keep
  * reading it. Return 0, or -1 with errno set. *fd becomes a writable descriptor
@@ -48,9 +48,9 @@ const char *logs_dir(struct logs *logs, uint32_t number);
 /* Mark a log as replaced by compaction. The log is then obsolete, and it is not an
  * error if its file is missing. */
 void logs_mark_replaced(struct logs *logs, uint32_t number);
-/* Add the output log of a compaction and mark the input logs as replaced, in
- * one atomic step. Return -1 with nothing changed if memory runs out. */
-int logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
+/* Add the output log of a compaction and mark the input logs as replaced, in one atomic
+ * step. */
+void logs_add_replacement(struct logs *logs, const char *dir, uint32_t number,
     uint64_t bytes, const uint32_t *replaced, size_t nreplaced);
 bool logs_is_replaced(struct logs *logs, uint32_t number);
 

@@ -136,8 +136,7 @@ search_file(struct lookup *l, const struct index *file,
 /*
  * Record in x->superseded that extent `newer` has newer copies of some entries
  * of `x`. If the ids in `newer` have gaps, read the extent to find its exact
- * ids. If it is unreadable, record its whole id range. Return -1 if memory runs
- * out or the read would block.
+ * ids. If it is unreadable, record its whole id range. Return -1 if the read would block.
  */
 static int
 add_superseded(const struct lookup *l, const struct index_entry *newer,
@@ -150,7 +149,6 @@ add_superseded(const struct lookup *l, const struct index_entry *newer,
 		if (errno == EAGAIN)
 			return (-1);
 	}
-	errno = ENOMEM;
 	xcheck(bk_runs_add(&x->superseded, newer->first, newer->last));
 	return (0);
 }

@@ -43,7 +43,6 @@ marks_init(struct marks *m, const char *dir)
 	struct bk_buf *records = &m->records;
 	char path[PATH_MAX], magic[MAGIC_SIZE];
 	bool is_known;
-	uint8_t *to;
 	ssize_t n;
 	int fd;
 
@@ -54,8 +53,7 @@ marks_init(struct marks *m, const char *dir)
 	is_known = read(fd, magic, MAGIC_SIZE) == MAGIC_SIZE &&
 	    memcmp(magic, MAGIC, MAGIC_SIZE) == 0;
 	while (is_known && records->end < RECORDS_MAX &&
-	    (to = xbuf_reserve(records, READ_SIZE)) != NULL &&
-	    (n = read(fd, to, READ_SIZE)) > 0)
+	    (n = read(fd, xbuf_reserve(records, READ_SIZE), READ_SIZE)) > 0)
 		bk_buf_commit(records, (size_t)n);
 	(void)close(fd);
 	records->end -= records->end % RECORD;

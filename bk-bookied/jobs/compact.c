@@ -101,7 +101,6 @@ skip_if_repaired(struct compact *c, struct source *s)
 		keep_log(c, s);
 	if (s->is_bad || index_entry_is_dense(r))
 		return (0);
-	errno = ENOMEM;
 	xcheck(bk_runs_add(&c->result.unverified, r->ledger_id, r->ledger_id));
 	return (0);
 }
@@ -383,7 +382,7 @@ copy_states(struct compact *c, struct index_writer *w)
 	struct bk_bytes encoded;
 	int r = -1;
 
-	while (walk != NULL && (r = walk_state(walk, &state, &encoded)) == 1) {
+	while ((r = walk_state(walk, &state, &encoded)) == 1) {
 		if ((is_replaced(c, state.log) &&
 			copy_state(c, w, encoded) == -1) ||
 		    pause_after_item(&c->config.pause) == -1) {

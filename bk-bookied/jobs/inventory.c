@@ -317,7 +317,7 @@ inventory_assess(struct inventory *v, const struct fileset *set,
 {
 	struct walk *w = walk_new(set->files, set->n, INDEX_ENTRIES);
 	struct index_entry x;
-	int r = w != NULL ? 0 : -1, error;
+	int r = 0, error;
 
 	qsort(v->losses, v->nlosses, sizeof(*v->losses), by_log);
 	while (r == 0 && (r = walk_entry(w, &x)) == 1) {
@@ -350,9 +350,9 @@ inventory_new(char *const *dirs, size_t ndirs, struct manifest *manifest,
 	    .manifest = manifest,
 	    .logs = logs,
 	    .cookies = xcalloc(ndirs, sizeof(*v->cookies))};
-	for (size_t i = 0; v->cookies != NULL && r == 0 && i < ndirs; i++)
+	for (size_t i = 0; r == 0 && i < ndirs; i++)
 		r = read_cookie(dirs[i], &v->cookies[i]);
-	if (v->cookies != NULL && r == 0)
+	if (r == 0)
 		return (v);
 	inventory_free(v);
 	return (NULL);

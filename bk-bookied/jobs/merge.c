@@ -46,7 +46,7 @@ merge_entries(struct merging *g)
 	struct index_entry location;
 	int r = -1;
 
-	while (w != NULL && (r = walk_entry(w, &location)) == 1)
+	while ((r = walk_entry(w, &location)) == 1)
 		if (write_if_live(g, &location) == -1 ||
 		    pause_after_item(&g->pause) == -1) {
 			r = -1;
@@ -79,7 +79,7 @@ merge_states(struct merging *g)
 	struct bk_bytes encoded;
 	int r = -1;
 
-	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
+	while ((r = walk_state(w, &state, &encoded)) == 1) {
 		if ((!is_expired(g, &state) &&
 			index_writer_state(g->out, encoded) == -1) ||
 		    pause_after_item(&g->pause) == -1) {

@@ -71,16 +71,14 @@ looks_random(struct bk_bytes data)
 
 /* Append all that a reader can learn about `e`: its time, its size, and the entry
  * in BookKeeper's format, with its ids and digest. */
-static int
+static void
 describe(const struct bk_batch_entry *e, struct bk_buf *out)
 {
 	size_t before = bk_buf_len(out);
 
-	if (bk_batch_entry_rebuild(e, out) == -1)
-		return (no_memory());
+	xcheck(bk_batch_entry_rebuild(e, out));
 	xbuf_put_u64(out, bk_buf_len(out) - before);
 	xbuf_put_u64(out, (uint64_t)e->time_ms);
-	return (0);
 }
 
 /* Decode p->batch, and compare it with the entries that the packer was given. */
@@ -95,8 +93,7 @@ check_batch(struct packer *p)
 		return (no_memory());
 	p->decoded.end = 0;
 	while (status == BK_OK && (e = bk_batch_next(&p->checker)) != NULL)
-		if (describe(e, &p->decoded) == -1)
-			return (-1);
+		describe(e, &p->decoded);
 	if (status != BK_OK ||
 	    !bk_bytes_equal(bk_buf_content(&p->given),
 		bk_buf_content(&p->decoded))) {
@@ -181,8 +178,7 @@ add_batch_entry(struct packer *p, const struct bk_batch_entry *e)
 	 * share an extent with its neighbours. If the digest turns out to be a
 	 * valid CRC, it need not be stored. */
 	p->entry.end = 0;
-	if (bk_batch_entry_rebuild(e, &p->entry) == -1)
-		return (no_memory());
+	xcheck(bk_batch_entry_rebuild(e, &p->entry));
 	return (parse_and_add(p, bk_buf_content(&p->entry), e->time_ms));
 }
 
@@ -191,7 +187,9 @@ packer_batch_entry(struct packer *p, const struct bk_batch_entry *e)
 {
 	if (add_batch_entry(p, e) == -1)
 		return (-1);
-	return (p->recompresses ? describe(e, &p->given) : 0);
+	if (p->recompresses)
+		describe(e, &p->given);
+	return (0);
 }
 
 int

@@ -149,7 +149,7 @@ count_extents(struct counting *c)
 	struct index_entry location;
 	int r = -1;
 
-	while (w != NULL && (r = walk_entry(w, &location)) == 1) {
+	while ((r = walk_entry(w, &location)) == 1) {
 		count_extent(c, &location);
 		if (pause_after_item(&c->pause) == -1) {
 			r = -1;
@@ -169,7 +169,7 @@ count_states(struct counting *c)
 	struct bk_bytes encoded;
 	int r = -1;
 
-	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
+	while ((r = walk_state(w, &state, &encoded)) == 1) {
 		log = find(c, state.log);
 		if (log != NULL &&
 		    !tombstones_hide(c->tombstones, state.ledger_id,

@@ -94,25 +94,19 @@ find_old(struct adding *a)
 }
 
 /* The new cookie has the configured paths, which may differ from the old ones. */
-static int
+static void
 make_new(struct adding *a)
 {
 	struct bk_cookie now = {0};
-	int r = cookie_paths_set(&now, a->paths);
 
+	cookie_paths_set(&now, a->paths);
 	a->new.bookie_id = a->old.bookie_id;
 	a->new.instance_id = a->old.instance_id;
-	if (r == 0) {
-		a->new.ledger_dirs = append_dir(now.ledger_dirs, a->dir);
-		r = asprintf(&a->new.journal_dirs,
-		    a->journals_too ? "%s,%s" : "%s", now.journal_dirs, a->dir);
-	}
+
+	a->new.ledger_dirs = append_dir(now.ledger_dirs, a->dir);
+	xasprintf(&a->new.journal_dirs, a->journals_too ? "%s,%s" : "%s",
+	    now.journal_dirs, a->dir);
 	bk_cookie_fini(&now);
-	if (r == -1)
-		a->new.journal_dirs = NULL;
-	if (a->new.ledger_dirs == NULL || a->new.journal_dirs == NULL)
-		return (refuse("cookie", "out of memory", EX_OSERR));
-	return (EX_OK);
 }
 
 static bool
@@ -237,10 +231,10 @@ static int
 add(struct adding *a, const struct options *o)
 {
 	struct offline_meta m;
-	int status = make_new(a);
+	int status;
 
-	if (status == EX_OK)
-		status = check_files(a);
+	make_new(a);
+	status = check_files(a);
 	if (status != EX_OK || o->dry_run)
 		return (status);
 	status = offline_meta_open(&m, a->paths, o);

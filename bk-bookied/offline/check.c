@@ -176,8 +176,7 @@ check_log(struct check *c, const char *dir, uint32_t number)
 			.number = number,
 			.offset = scan.offset,
 			.error = errno});
-	if (logs_add(c->logs, dir, number, 0) == -1)
-		c->status = EX_OSERR;
+	logs_add(c->logs, dir, number, 0);
 }
 
 static void
@@ -246,7 +245,7 @@ read_tombstones(struct check *c)
 	struct tombstone tombstone;
 	int r = -1;
 
-	while (w != NULL && (r = walk_state(w, &state, &encoded)) == 1) {
+	while ((r = walk_state(w, &state, &encoded)) == 1) {
 		tombstone = (struct tombstone){.ledger_id = state.ledger_id,
 		    .min_log = state.min_log};
 		if (state.min_log > 0)
@@ -295,7 +294,7 @@ check_extents(struct check *c)
 	struct index_entry location;
 	int r = -1;
 
-	while (w != NULL && set != NULL && (r = walk_entry(w, &location)) == 1)
+	while ((r = walk_entry(w, &location)) == 1)
 		check_extent(c, set, &location);
 	fileset_unref(set);
 	walk_free(w);
@@ -405,8 +404,6 @@ check_run(const struct paths *p)
 {
 	struct check c = {.logs = logs_new(LOGS_OPEN_MAX)};
 
-	if (c.logs == NULL)
-		return (EX_OSERR);
 	for (size_t i = 0; i < p->ndata; i++)
 		check_dir(&c, p->data_current[i]);
 	for (size_t i = 0; i < p->njournal; i++)

@@ -75,8 +75,7 @@ put_entries(struct row *row, struct bk_bytes batch)
 	(void)bk_batch_open(&reader, &zstd, batch);
 	while ((e = bk_batch_next(&reader)) != NULL) {
 		entry.end = 0;
-		if (bk_batch_entry_rebuild(e, &entry) == -1)
-			break;
+		xcheck(bk_batch_entry_rebuild(e, &entry));
 		xbuf_put_u64(&entry, (uint64_t)e->time_ms);
 		put_record(row,
 		    &(struct batch_record){.kind = JOURNAL_TIMED_ENTRY,

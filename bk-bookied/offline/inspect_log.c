@@ -211,7 +211,7 @@ put_extents(const struct inspect *i, const struct index *ix)
 	struct index_entry location;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_entry(c, &location)) == 1)
+	while ((r = index_cursor_entry(c, &location)) == 1)
 		put_extent(i->row, &location);
 	index_cursor_free(c);
 	return (r);
@@ -225,7 +225,7 @@ put_states(const struct inspect *i, const struct index *ix)
 	struct bk_bytes encoded;
 	int r = -1;
 
-	while (c != NULL && (r = index_cursor_state(c, &state, &encoded)) == 1)
+	while ((r = index_cursor_state(c, &state, &encoded)) == 1)
 		put_state(i->row, &state);
 	index_cursor_free(c);
 	return (r);

@@ -2,6 +2,7 @@
 #include "bk-bookied/offline/row.h"
 
 #include "base/text/printable.h"
+#include "base/xalloc.h"
 #include "format/format.h"
 
 #include <inttypes.h>
@@ -66,7 +67,7 @@ row_end(struct row *r)
 	if (r == NULL)
 		return;
 	if (r->is_json)
-		(void)bk_json_print(&r->json);
+		xcheck(bk_json_print(&r->json));
 	else
 		(void)putchar('\n');
 }

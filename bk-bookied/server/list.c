@@ -36,11 +36,10 @@ respond_list(struct client *c, const struct bk_request *req,
 	bk_response_to(req, status == BK_OK ? BK_OK : BK_EIO, &resp);
 	encode(&entries, runs, n);
 	resp.body = bk_availability_finish(&entries);
-	if (resp.body.data != NULL) {
-		resp.present |= BK_RESP_BODY;
-		respond(c, &resp, response_position(c, req));
-	} else
-		client_break(c, "out of memory");
+	xcheck(resp.body.data == NULL);
+	resp.present |= BK_RESP_BODY;
+	respond(c, &resp, response_position(c, req));
+
 	bk_availability_fini(&entries);
 }
 

@@ -310,7 +310,7 @@ open_all(struct store *s, const struct store_config *c,
 	 * resulting limbo flags. If that failed because the disks were full,
 	 * retry the flush in the background. */
 	if (s->has_loss && memtable_count(s->active) > 0)
-		(void)store_freeze(s);
+		store_freeze(s);
 	store_flush_if_due(s);
 	task_start_next(s);
 	store_reclaim(s);

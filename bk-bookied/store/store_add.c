@@ -9,6 +9,7 @@
  */
 #include "bk-bookied/store/store_impl.h"
 
+#include "base/xalloc.h"
 #include "bk-bookied/store/duplicate.h"
 #include "env/log_ratelimit.h"
 
@@ -272,8 +273,7 @@ struct bk_bytes
 store_rebuild(struct store *s, const struct bk_batch_entry *e)
 {
 	s->added_entry.end = 0;
-	if (bk_batch_entry_rebuild(e, &s->added_entry) == -1)
-		return ((struct bk_bytes){0});
+	xcheck(bk_batch_entry_rebuild(e, &s->added_entry));
 	return (bk_buf_content(&s->added_entry));
 }
 
@@ -347,8 +347,6 @@ check_batch(struct store *s, const struct store_add *add,
 		    .entry_id = e->header.entry_id,
 		    .time_ms = e->time_ms};
 
-		if (in.bytes.data == NULL)
-			return (store_no_memory(s));
 		status = check_duplicate(s, add, l, &in);
 		if (in.time_ms != e->time_ms ||
 		    (add->rules != NULL && in.is_stored))
@@ -364,11 +362,7 @@ add_each_entry(struct store *s, const struct store_add *add, struct ledger *l)
 	enum bk_status status = BK_OK;
 
 	for (; status == BK_OK && e != NULL; e = bk_batch_next(&s->added)) {
-		struct bk_bytes entry = store_rebuild(s, e);
-
-		status = entry.data == NULL ?
-		    store_no_memory(s) :
-		    add_entry(s, add, l, entry, e->time_ms);
+		status = add_entry(s, add, l, store_rebuild(s, e), e->time_ms);
 	}
 	return (status);
 }

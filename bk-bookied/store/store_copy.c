@@ -153,5 +153,6 @@ copy_rebuild(struct store *s, struct copy *copy, struct bk_buf *out,
 	if (copy_decode(s, copy, &e) == -1)
 		return (-1);
 	*time_ms = e.time_ms;
-	return (bk_batch_entry_rebuild(&e, out));
+	xcheck(bk_batch_entry_rebuild(&e, out));
+	return (0);
 }

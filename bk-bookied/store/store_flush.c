@@ -27,22 +27,18 @@
  * the beginning so that they do not overflow. */
 #define REF_LIMIT 0xe0000000U
 
-int
+void
 store_flush_install(struct store *s, uint32_t number, const char *dir,
     struct flushed *flushed)
 {
 	struct fileset *set = fileset_with(s->set, flushed->index);
 
 	index_unref(flushed->index);
-	if (logs_add(s->logs, dir, number, flushed->log_bytes) == -1) {
-		fileset_unref(set);
-		return (-1);
-	}
+	logs_add(s->logs, dir, number, flushed->log_bytes);
 	fileset_unref(s->set);
 	s->set = set;
 	s->stats.live_bytes += flushed->log_bytes;
 	s->stats.flushes++;
-	return (0);
 }
 
 /*
@@ -166,7 +162,7 @@ store_flush_now(struct store *s, const struct memtable *m, uint64_t position)
 			space_full(s->space, dir);
 	} while (full && --tries > 0);
 	if (r == 0)
-		r = store_flush_install(s, memtable_number(m), dir, &flushed);
+		store_flush_install(s, memtable_number(m), dir, &flushed);
 	if (full)
 		bk_log(BK_LOG_WARNING,
 		    "%s: no disk space to flush entries; they remain in "
@@ -184,8 +180,6 @@ store_flush_active(struct store *s, uint64_t position)
 	struct memtable *next = next_memtable(s);
 	int r;
 
-	if (next == NULL)
-		return (-1);
 	r = store_flush_now(s, s->active, position);
 	if (r != 0) {
 		memtable_free(next);
@@ -197,14 +191,12 @@ store_flush_active(struct store *s, uint64_t position)
 	return (0);
 }
 
-bool
+void
 store_freeze(struct store *s)
 {
 	struct memtable *next = next_memtable(s);
 
 	assert(s->frozen == NULL);
-	if (next == NULL)
-		return (false);
 	s->next_log++;
 	s->frozen = s->active;
 	s->frozen_position = journal_begin_flush(s->journal);
@@ -212,7 +204,6 @@ store_freeze(struct store *s)
 	s->active = next;
 	age(s);
 	store_flush_submit(s->flush);
-	return (true);
 }
 
 /* Functions that decide when to flush. */
@@ -240,8 +231,10 @@ store_ensure_capacity(struct store *s)
 	if (s->journal == NULL)
 		return (
 		    space_readonly(s->space) || store_flush_active(s, 0) != -1);
-	if (s->frozen == NULL && store_freeze(s))
+	if (s->frozen == NULL) {
+		store_freeze(s);
 		return (true);
+	}
 	if (s->flush->blocked_since == 0)
 		s->flush->blocked_since = bk_clock_now();
 	return (false);
@@ -283,5 +276,5 @@ store_flush_if_due(struct store *s)
 	    memory_order_relaxed);
 	if (store_ensure_capacity(s) && s->frozen == NULL &&
 	    memtable_count(s->active) > 0 && is_worth_flushing(s))
-		(void)store_freeze(s);
+		store_freeze(s);
 }

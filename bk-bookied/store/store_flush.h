@@ -39,9 +39,8 @@ struct store_flush {
 int store_flush_write(struct store *s, const struct memtable *m,
     const char **dir, uint64_t position, struct pace *pace,
     struct flushed *flushed);
-/* Make the entry log and the index file that a flush has written visible to
- * reads. Return -1 if memory runs out. */
-int store_flush_install(struct store *s, uint32_t number, const char *dir,
+/* Make the entry log and the index file that a flush has written visible to reads. */
+void store_flush_install(struct store *s, uint32_t number, const char *dir,
     struct flushed *flushed);
 /* Submit the flush of the frozen memtable to the writer thread. `arg` is the
  * struct store_flush. */

@@ -73,10 +73,9 @@ flush_done(struct bk_thread_job *job)
 
 	if (!job->was_run)
 		return;
-	if (f->error == 0 &&
-	    store_flush_install(s, memtable_number(s->frozen), f->dir,
-		&f->flushed) == -1)
-		f->error = ENOMEM;
+	if (f->error == 0)
+		store_flush_install(s, memtable_number(s->frozen), f->dir,
+		    &f->flushed);
 	if (f->error == 0) {
 		f->nfull = f->nremoved = 0;
 		f->blocked_since = 0;

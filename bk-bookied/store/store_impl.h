@@ -310,10 +310,9 @@ bool store_ensure_capacity(struct store *s);
 /* Start a flush if the active memtable or the journal has reached its size
  * limit, or if a flush would let the journal release old segments. */
 void store_flush_if_due(struct store *s);
-/* Freeze the active memtable (replace it with an empty one) and start to flush
- * it, even if it is not full. No other flush may be in progress. Return false
- * if memory runs out. */
-bool store_freeze(struct store *s);
+/* Freeze the active memtable (replace it with an empty one) and start to flush it, even if
+ * it is not full. No other flush may be in progress. */
+void store_freeze(struct store *s);
 /* Flush a memtable on the calling thread. The new files record that the journal
  * is flushed up to `position`. Return 0 on success, 1 if the disks are full, or
  * -1 after another error. Failures are logged. */

@@ -480,10 +480,6 @@ queue_read(struct store *s, int64_t ledger_id, const struct waiter *what)
 	is_new = g == NULL;
 	if (is_new)
 		g = read_job_new(s, ledger_id, what->is_urgent);
-	if (g == NULL) {
-		free(w);
-		return (BK_EIO);
-	}
 	STAILQ_INSERT_TAIL(&g->waiters, w, link);
 	if (is_new && read_job_start(g) == -1) {
 		read_job_free(g);

@@ -72,8 +72,7 @@ insert_batch(struct store *s, struct ledger *l, struct bk_bytes batch)
 		return (false);
 	while ((e = bk_batch_next(&s->added)) != NULL) {
 		entry = store_rebuild(s, e);
-		if (entry.data == NULL ||
-		    !insert_entry(s, l, entry, e->time_ms))
+		if (!insert_entry(s, l, entry, e->time_ms))
 			return (false);
 	}
 	return (true);

@@ -14,26 +14,23 @@
 
 /* Append the host of "HOST", "HOST:PORT" or "HOST TEXT" to a list of NUL-terminated
  * names. */
-static int
+static void
 add_host(struct bk_buf *hosts, const char *text)
 {
 	xbuf_printf(hosts, "%.*s%c", (int)strcspn(text, ":, "), text, '\0');
-	return (0);
 }
 
-static int
+static void
 add_cluster_hosts(struct bk_buf *hosts)
 {
 	struct bk_cluster_uri uri;
 	const char *why;
 
-	if (bk_cluster_uri_parse(bk_common.cluster, &uri, &why) == -1)
-		return (-1);
+	xcheck(bk_cluster_uri_parse(bk_common.cluster, &uri, &why));
 	for (char *rest = uri.kind == BK_CLUSTER_LOCAL ? NULL : uri.hosts;
 	     rest != NULL;)
 		add_host(hosts, strsep(&rest, ","));
 	bk_cluster_uri_fini(&uri);
-	return (0);
 }
 
 /* No node lists the servers, so collect the names of this machine, the gates, the bookies
@@ -44,13 +41,13 @@ list_servers(const struct bk_tree *t, struct bk_buf *hosts)
 	struct bk_node bookies = {}, daemons;
 	enum bk_status status = bk_tree_list(t, BK_ADMITTED_PATH, &daemons);
 	char own[HOST_NAME_MAX + 1] = "";
-	int result;
 
 	if (status == BK_OK &&
 	    (status = bk_cookie_list(t, &bookies)) == BK_ENONODE)
 		status = BK_OK;
 	(void)gethostname(own, sizeof(own) - 1);
-	result = add_host(hosts, own) | add_cluster_hosts(hosts);
+	add_host(hosts, own);
+	add_cluster_hosts(hosts);
 	for (size_t i = 0; i < bookies.nchildren; i++)
 		add_host(hosts, bookies.children[i]);
 	for (size_t i = 0; i < daemons.nchildren; i++) {
@@ -61,7 +58,7 @@ list_servers(const struct bk_tree *t, struct bk_buf *hosts)
 	}
 	bk_node_fini(&bookies);
 	bk_node_fini(&daemons);
-	return (status == BK_OK && result != 0 ? BK_ENOMEM : status);
+	return (status);
 }
 
 static bool

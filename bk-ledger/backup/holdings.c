@@ -224,7 +224,7 @@ holdings_end(struct holdings *h, int64_t *last, bool *is_certain)
 		size_t n;
 
 		if (b->failure != BK_OK)
-			return (b == NULL ? BK_ENOMEM : b->failure);
+			return (b->failure);
 		if (b->has_list && (n = b->candidates.set.n) > 0)
 			*last = MAX(*last,
 			    MIN(h->last,

@@ -120,8 +120,6 @@ refuse_remains(struct restore *r, const char *bookie)
 	struct remains_search search = {r, xstrdup(bookie)};
 	enum bk_status status;
 
-	if (search.bookie == NULL)
-		return (BK_ENOMEM);
 	status = bk_fiber_each(r->s->env, r->nledgers, PROBE_WIDTH,
 	    probe_ledger, &search);
 	if (status == BK_EEXIST)

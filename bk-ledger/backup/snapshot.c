@@ -230,8 +230,6 @@ save_group(struct catalog *c, const char *const *names, size_t n,
 	struct group g = {c, xcalloc(n + 1, sizeof(struct snapshot)), n, false};
 	enum bk_status status;
 
-	if (g.snapshots == NULL)
-		return (BK_ENOMEM);
 	for (size_t i = 0; i < n; i++)
 		g.snapshots[i] = (struct snapshot){.group = &g,
 		    .owner = {.name = names[i], .is_shard = are_shards}};

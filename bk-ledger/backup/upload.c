@@ -112,7 +112,8 @@ fill_request(struct upload *u, int position, struct upload_add *a)
 		if (e->payload.len > BK_BATCH_DECODED_MAX) {
 			a->request.op = BK_OP_ADD;
 			a->request.time_ms = e->time_ms;
-			return (bk_batch_entry_rebuild(e, &a->body));
+			xcheck(bk_batch_entry_rebuild(e, &a->body));
+			return (0);
 		}
 		if ((bk_quorum_write_set(q, e->header.entry_id) >> position &
 			1) != 0 &&

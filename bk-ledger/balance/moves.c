@@ -256,12 +256,10 @@ balance_make_moves(struct bk_runtime *s, const struct balance_survey *v,
 	    .ended = {.total = plan->nmoves,
 		.all_bytes = (uint64_t)plan->bytes},
 	};
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 
 	*outcome = (struct balance_outcome){.skipped = plan->nmoves};
-	if (r.first != NULL && r.next != NULL && r.is_postponed != NULL &&
-	    r.versions != NULL && r.delays != NULL && r.has_failed != NULL)
-		status = run_moves(&r);
+	status = run_moves(&r);
 	free(r.first);
 	free(r.next);
 	free(r.is_postponed);

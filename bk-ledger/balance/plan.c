@@ -416,7 +416,7 @@ make_plan(struct planner *p)
 	plan->obstacle = find_obstacle(p, &plan->after);
 }
 
-int
+void
 balance_plan_make(struct balance_model *m, struct balance_plan *plan)
 {
 	struct planner p = {
@@ -428,18 +428,12 @@ balance_plan_make(struct balance_model *m, struct balance_plan *plan)
 	    .latest_move = xcalloc(m->nledgers + 1, sizeof(size_t)),
 	    .used_before = xcalloc(m->ndisks + 1, sizeof(int64_t)),
 	};
-	int result = -1;
 
 	*plan = (struct balance_plan){0};
-	if (p.first != NULL && p.next != NULL && p.latest_move != NULL &&
-	    p.used_before != NULL) {
-		make_plan(&p);
-		result = 0;
-	}
+	make_plan(&p);
 	free(p.first);
 	free(p.next);
 	free(p.latest_move);
 	free(p.earlier_move);
 	free(p.used_before);
-	return (result);
 }

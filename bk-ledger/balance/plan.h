@@ -105,8 +105,7 @@ struct balance_plan {
 bool balance_has_member(const struct balance_ledger *l, size_t bookie);
 
 /* Make a plan. The model serves as working space, so that afterwards only its bookies'
- * domains and its ledgers' ids and versions are as before. Return 0, or -1 if out of
- * memory. */
-int balance_plan_make(struct balance_model *m, struct balance_plan *plan);
+ * domains and its ledgers' ids and versions are as before. */
+void balance_plan_make(struct balance_model *m, struct balance_plan *plan);
 
 #endif

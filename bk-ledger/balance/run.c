@@ -24,8 +24,8 @@ balance_view_read(struct bk_runtime *s, struct balance_view *w)
 	if ((status = bookie_list_read_all(s, &w->list)) != BK_OK ||
 	    (status = balance_survey_read(s, &w->list, &w->survey)) != BK_OK)
 		return (status);
-	return (balance_plan_make(&w->survey.model, &w->plan) == 0 ? BK_OK :
-								     BK_ENOMEM);
+	balance_plan_make(&w->survey.model, &w->plan);
+	return (BK_OK);
 }
 
 void

@@ -47,7 +47,6 @@ copy_cookie(struct renaming *r, struct bk_bytes cookie)
 	free(c.bookie_id);
 	c.bookie_id = xstrdup(r->new);
 	bk_buf_init(&b);
-	status = BK_ENOMEM;
 	xcheck(bk_cookie_encode(&c, &b));
 	status =
 	    bk_cookie_create(&r->runtime->tree, r->new, bk_buf_content(&b));

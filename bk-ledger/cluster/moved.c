@@ -261,7 +261,7 @@ copy_history(const struct move *m, const char *id, struct bk_bytes history)
 	const uint8_t *at =
 	    history.len > 0 ? memchr(history.data, ' ', history.len) : NULL;
 	size_t head = at != NULL ? (size_t)(at - history.data) : 0;
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	struct bk_buf text = {0};
 
 	if (at == NULL || history.len - head < len || memcmp(at, old, len) != 0)

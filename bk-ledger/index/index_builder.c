@@ -6,7 +6,7 @@
  */
 #include "bk-ledger/index/index_builder.h"
 
-#include "base/array.h"
+#include "base/xalloc.h"
 #include "client/index/index_keys.h"
 
 #include <assert.h>
@@ -40,10 +40,8 @@ struct indexer_builder {
 struct indexer_builder *
 indexer_builder_new(const struct indexer_limits *limits, uint64_t seed)
 {
-	struct indexer_builder *b = calloc(1, sizeof(*b));
+	struct indexer_builder *b = xcalloc(1, sizeof(*b));
 
-	if (b == NULL)
-		return (NULL);
 	b->limits = *limits;
 	b->table.seed = seed;
 	memset(b->seen, 0xff, sizeof(b->seen));
@@ -63,20 +61,17 @@ indexer_builder_free(struct indexer_builder *b)
 	free(b);
 }
 
-static int
+static void
 reserve_postings(struct indexer_builder *b, size_t more)
 {
 	size_t capacity = b->capacity + more + MIN(b->capacity, GROWTH_MAX);
 	uint64_t *postings;
 
 	if (b->npostings + more <= b->capacity)
-		return (0);
-	if ((postings = reallocarray(b->postings, capacity,
-		 sizeof(*postings))) == NULL)
-		return (-1);
+		return;
+	postings = xreallocarray(b->postings, capacity, sizeof(*postings));
 	b->postings = postings;
 	b->capacity = capacity;
-	return (0);
 }
 
 /* Return whether the set lacks the posting, and add it. A full set may report a posting
@@ -114,23 +109,19 @@ add_postings(struct indexer_builder *b)
 	b->npostings += kept;
 }
 
-static int
+static void
 scan_text(struct indexer_builder *b)
 {
-	uint8_t *padding = bk_buf_reserve(&b->text, BK_KEYS_PADDING);
+	uint8_t *padding = xbuf_reserve(&b->text, BK_KEYS_PADDING);
 
-	if (padding == NULL)
-		return (-1);
 	memset(padding, 0, BK_KEYS_PADDING);
 	bk_key_scan_init(&b->scan, bk_buf_content(&b->text));
 	b->scan.looks_after_escapes = true;
 	while (bk_key_scan_step(&b->scan)) {
-		if (reserve_postings(b, b->scan.nkeys + 1) != 0)
-			return (-1);
+		reserve_postings(b, b->scan.nkeys + 1);
 		add_postings(b);
 	}
 	bk_buf_consume(&b->text, bk_buf_len(&b->text));
-	return (0);
 }
 
 int
@@ -138,13 +129,12 @@ indexer_builder_add(struct indexer_builder *b,
     const struct bk_index_source *source, int64_t entry_id,
     struct bk_bytes payload)
 {
-	uint8_t *text = bk_buf_reserve(&b->text, payload.len + 1);
+	uint8_t *text = xbuf_reserve(&b->text, payload.len + 1);
 
 	assert(!indexer_builder_is_full(b));
-	if (text == NULL ||
-	    (b->block_bytes == 0 &&
-		bk_index_table_add(&b->table, source,
-		    (struct bk_run){entry_id, entry_id}) != 0))
+	if (b->block_bytes == 0 &&
+	    bk_index_table_add(&b->table, source,
+		(struct bk_run){entry_id, entry_id}) != 0)
 		return (-1);
 	if (payload.len > 0)
 		memcpy(text, payload.data, payload.len);
@@ -156,9 +146,9 @@ indexer_builder_add(struct indexer_builder *b,
 	if (b->block_bytes >= b->limits.block_bytes ||
 	    entry_id == source->last_entry)
 		b->block_bytes = 0;
-	return (b->block_bytes == 0 || bk_buf_len(&b->text) >= TEXT_BYTES ?
-		scan_text(b) :
-		0);
+	if (b->block_bytes == 0 || bk_buf_len(&b->text) >= TEXT_BYTES)
+		scan_text(b);
+	return (0);
 }
 
 bool
@@ -203,13 +193,11 @@ indexer_builder_finish(struct indexer_builder *b)
 	size_t npages, *next;
 
 	assert(b->table.nblocks > 0 && b->page_starts == NULL);
-	if (scan_text(b) != 0)
-		return (0);
+	scan_text(b);
 	npages = b->table.npages =
 	    MIN(b->npostings / BK_INDEX_PAGE_KEYS + 1, BK_INDEX_PAGES_MAX);
-	if ((b->page_starts = calloc(npages + 1, sizeof(size_t))) == NULL ||
-	    (next = calloc(npages, sizeof(*next))) == NULL)
-		return (0);
+	b->page_starts = xcalloc(npages + 1, sizeof(size_t));
+	next = xcalloc(npages, sizeof(*next));
 	for (size_t i = 0; i < b->npostings; i++)
 		b->page_starts[bk_index_page_of(&b->table, b->postings[i]) +
 		    1]++;
@@ -242,8 +230,7 @@ encode_page(struct indexer_builder *b, size_t page, struct bk_buf *out)
 	const uint64_t *postings = b->postings + b->page_starts[page];
 	size_t n = b->page_starts[page + 1] - b->page_starts[page];
 
-	if (BK_ARRAY_RESERVE(b->numbers, b->numbers_capacity, 2 * n + 1) != 0)
-		return (-1);
+	XARRAY_RESERVE(b->numbers, b->numbers_capacity, 2 * n + 1);
 	for (size_t i = 0; i < n; i++)
 		b->numbers[i] = bk_index_number_of(&b->table, postings[i]) +
 		    (uint32_t)(postings[i] & BLOCK_MASK);

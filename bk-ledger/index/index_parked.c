@@ -1,8 +1,8 @@
 /* index_parked.c - judges the indexes of a parked ledger, and plans the next one. */
 #include "bk-ledger/index/index_parked.h"
 
-#include "base/array.h"
 #include "base/saturate.h"
+#include "base/xalloc.h"
 #include "client/ledger/parked.h"
 
 static const struct plan_ledger *
@@ -94,20 +94,18 @@ skip_indexed(const struct indexer_plan *plan, struct bk_run *piece)
 	return (plan->open.source.length - indexed_bytes);
 }
 
-static enum bk_status
+static void
 add_piece(struct indexer_plan *plan, struct bk_run piece)
 {
-	if (BK_ARRAY_GROW(plan->pieces, plan->npieces) != 0)
-		return (BK_ENOMEM);
+	XARRAY_GROW(plan->pieces, plan->npieces);
 	absorb_segments(plan, &piece);
 	plan->pieces[plan->npieces++] =
 	    (struct plan_piece){&plan->open, piece, true};
 	bk_add_saturated(&plan->bytes, estimate_bytes(plan, piece));
 	plan->has_work = true;
-	return (BK_OK);
 }
 
-enum bk_status
+void
 indexer_parked_plan(struct indexer_plan *plan, bool has_keyring,
     int64_t min_bytes)
 {
@@ -117,16 +115,17 @@ indexer_parked_plan(struct indexer_plan *plan, bool has_keyring,
 	int64_t bytes;
 
 	if (!is_parked)
-		return (BK_OK);
+		return;
 	bytes = skip_indexed(plan, &piece);
 	if (bytes >= min_bytes && l->is_encrypted && !has_keyring) {
 		plan->needs_key = true;
-		return (BK_OK);
+		return;
 	}
 	if (piece.first > piece.last)
-		return (BK_OK);
-	if (bytes >= min_bytes)
-		return (add_piece(plan, piece));
+		return;
+	if (bytes >= min_bytes) {
+		add_piece(plan, piece);
+		return;
+	}
 	plan->waiting_bytes += bytes;
-	return (BK_OK);
 }

@@ -17,7 +17,7 @@ void indexer_parked_judge(const struct indexer_plan *plan,
     int64_t mark, struct plan_index *index);
 /* Add a piece for the parked ledger, if it has `min_bytes` without an index. The rest of
  * the plan must be complete. */
-enum bk_status indexer_parked_plan(struct indexer_plan *plan, bool has_keyring,
+void indexer_parked_plan(struct indexer_plan *plan, bool has_keyring,
     int64_t min_bytes);
 
 #endif

@@ -1,8 +1,8 @@
 /* index_plan.c - compares the ledgers of a log with its indexes. */
 #include "bk-ledger/index/index_plan.h"
 
-#include "base/array.h"
 #include "base/saturate.h"
+#include "base/xalloc.h"
 #include "bk-ledger/index/index_builder.h"
 #include "bk-ledger/index/index_parked.h"
 #include "client/core/lost.h"
@@ -62,13 +62,11 @@ note_ledger(void *arg, struct bk_visit *v)
 	struct plan_ledger l = {.position = p->positions[p->nnoted++]};
 	struct bk_bytes password = {v->meta.password, v->meta.password_len};
 
-	if ((v->status != BK_OK || !is_regular(&v->meta)) &&
-	    bk_runs_add(&plan->irregular, (int64_t)l.position,
-		(int64_t)l.position) != 0)
-		return (BK_ENOMEM);
-	if (v->status == BK_EBADMETA &&
-	    bk_runs_add(&plan->corrupt, v->id, v->id) != 0)
-		return (BK_ENOMEM);
+	if (v->status != BK_OK || !is_regular(&v->meta))
+		xcheck(bk_runs_add(&plan->irregular, (int64_t)l.position,
+		    (int64_t)l.position));
+	if (v->status == BK_EBADMETA)
+		xcheck(bk_runs_add(&plan->corrupt, v->id, v->id));
 	if (v->status != BK_OK)
 		return (v->status == BK_ENOLEDGER || v->status == BK_EBADMETA ?
 			BK_OK :
@@ -87,9 +85,8 @@ note_ledger(void *arg, struct bk_visit *v)
 		!bk_bytes_equal(password, bk_buf_content(&p->password)));
 	plan->ledgers[plan->nledgers++] = l;
 	bk_buf_consume(&p->password, bk_buf_len(&p->password));
-	return (bk_buf_put(&p->password, password.data, password.len) == 0 ?
-		BK_OK :
-		BK_ENOMEM);
+	xbuf_put(&p->password, password.data, password.len);
+	return (BK_OK);
 }
 
 static enum bk_status
@@ -100,10 +97,9 @@ list_ledgers(struct planner *p, struct bk_named_log_reader *log)
 
 	while (
 	    (status = bk_named_log_reader_at(log, at.position, &at)) == BK_OK) {
-		if (BK_ARRAY_GROW(p->ids, p->n) != 0 ||
-		    BK_ARRAY_GROW(p->positions, p->n) != 0 ||
-		    BK_ARRAY_GROW(p->plan->ledgers, p->n) != 0)
-			return (BK_ENOMEM);
+		XARRAY_GROW(p->ids, p->n);
+		XARRAY_GROW(p->positions, p->n);
+		XARRAY_GROW(p->plan->ledgers, p->n);
 		p->ids[p->n] = at.ledger_id;
 		p->positions[p->n++] = at.position++;
 	}
@@ -274,10 +270,8 @@ read_indexes(struct planner *p)
 
 	if (status != BK_OK)
 		return (status);
-	plan->indexes = calloc(plan->nodes.n + 1, sizeof(*plan->indexes));
-	p->stored = calloc(plan->nodes.n + 1, sizeof(*p->stored));
-	if (plan->indexes == NULL || p->stored == NULL)
-		return (BK_ENOMEM);
+	plan->indexes = xcalloc(plan->nodes.n + 1, sizeof(*plan->indexes));
+	p->stored = xcalloc(plan->nodes.n + 1, sizeof(*p->stored));
 	return (
 	    bk_fiber_each(p->client->env, plan->nodes.n, WIDTH, read_index, p));
 }
@@ -404,7 +398,7 @@ next_index(struct planner *p, struct bk_index_bound at)
 	return (NULL);
 }
 
-static enum bk_status
+static void
 add_pieces(struct planner *p, const struct plan_ledger *l)
 {
 	struct bk_index_bound at = {l->position, 0},
@@ -425,24 +419,20 @@ add_pieces(struct planner *p, const struct plan_ledger *l)
 		if (node != NULL &&
 		    bk_index_bound_compare(node->first, end) <= 0)
 			last = node->first.entry - 1;
-		if (BK_ARRAY_GROW(plan->pieces, plan->npieces) != 0)
-			return (BK_ENOMEM);
+		XARRAY_GROW(plan->pieces, plan->npieces);
 		plan->pieces[plan->npieces++] =
 		    (struct plan_piece){l, {at.entry, last}, false};
 		bk_add_saturated(&p->run_bytes,
 		    bk_index_source_share(&l->source, last - at.entry + 1));
 	}
-	return (BK_OK);
 }
 
-static enum bk_status
+static void
 find_pieces(struct planner *p)
 {
-	enum bk_status status = BK_OK;
-
 	p->next_node = p->run_start = p->plan->npieces = 0;
 	p->plan->bytes = p->plan->waiting_bytes = 0;
-	for (size_t i = 0; i < p->plan->nledgers && status == BK_OK; i++) {
+	for (size_t i = 0; i < p->plan->nledgers; i++) {
 		const struct plan_ledger *l = &p->plan->ledgers[i];
 
 		if (l->differs)
@@ -450,10 +440,9 @@ find_pieces(struct planner *p)
 		if (l->is_encrypted && p->keyring == NULL)
 			p->plan->needs_key = true;
 		else
-			status = add_pieces(p, l);
+			add_pieces(p, l);
 	}
 	end_run(p, false);
-	return (status);
 }
 
 /* Return the weight of the log from `from` to its end, or -1 if these entries cannot
@@ -533,17 +522,16 @@ find_work(struct planner *p)
 
 	do {
 		if ((status = note_ledgers(p)) != BK_OK)
-			break;
+			return (status);
 		judge_indexes(p);
-		if ((status = find_pieces(p)) == BK_OK &&
-		    p->plan->npieces > 0) {
+		find_pieces(p);
+		if (p->plan->npieces > 0) {
 			choose_merges(p->plan);
-			status = find_pieces(p);
+			find_pieces(p);
 		}
-	} while (status == BK_OK && withdraw_trust(p));
-	if (status != BK_OK)
-		return (status);
-	return (indexer_parked_plan(p->plan, p->keyring != NULL, p->min_bytes));
+	} while (withdraw_trust(p));
+	indexer_parked_plan(p->plan, p->keyring != NULL, p->min_bytes);
+	return (BK_OK);
 }
 
 enum bk_status

@@ -5,6 +5,7 @@
  */
 #include "bk-ledger/index/index_sweep.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/index/index_lock.h"
 #include "client/core/runs.h"
 #include "meta/chain/index_nodes.h"
@@ -74,10 +75,9 @@ sweep_node(void *arg, size_t i)
 
 	if (status == BK_ENONODE)
 		return (bk_index_remove(l->sweep->tree, l->chain_id, node));
-	return (bk_runs_add(&l->sweep->listed, node->ledger_id,
-		    node->ledger_id) == 0 ?
-		status :
-		BK_ENOMEM);
+	xcheck(
+	    bk_runs_add(&l->sweep->listed, node->ledger_id, node->ledger_id));
+	return (status);
 }
 
 static int
@@ -92,8 +92,7 @@ compare_ids(const void *left, const void *right)
 static void
 note_ledgers(struct sweep *s, const struct bk_chain_snapshot *at)
 {
-	/* After a failure, the log is only read again. */
-	(void)bk_runs_add(&s->noted, at->chain.id, at->chain.id);
+	xcheck(bk_runs_add(&s->noted, at->chain.id, at->chain.id));
 	for (uint64_t p = at->chain.first / BK_CHAIN_PAGE;
 	     s->n > 0 && p * BK_CHAIN_PAGE < at->chain.count; p++) {
 		struct bk_chain_page page = at->last_page;
@@ -224,10 +223,8 @@ indexer_sweep(const struct bk_tree *tree)
 
 	if (status != BK_OK)
 		return (status);
-	s.is_in_log = calloc(s.n + 1, sizeof(*s.is_in_log));
-	status = s.is_in_log == NULL ?
-	    BK_ENOMEM :
-	    visit_logs(&s, BK_INDEXES_PATH, sweep_log);
+	s.is_in_log = xcalloc(s.n + 1, sizeof(*s.is_in_log));
+	status = visit_logs(&s, BK_INDEXES_PATH, sweep_log);
 	if (status == BK_OK)
 		status = visit_logs(&s, "-bk/chains", note_unindexed_log);
 	if (status == BK_OK) {

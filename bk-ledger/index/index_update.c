@@ -1,6 +1,7 @@
 /* index_update.c - reads the pieces of a plan, and stores an index for each segment. */
 #include "bk-ledger/index/index_update.h"
 
+#include "base/xalloc.h"
 #include "bk-ledger/index/index_lock.h"
 #include "bk-ledger/index/index_plan.h"
 #include "bk-ledger/index/index_writer.h"
@@ -136,10 +137,7 @@ read_entries(struct job *j, int64_t last)
 		status = bk_reader_scan(r, first, last, &options, got_entry, j);
 	if (j->next > first) {
 		bk_ledger_meta_fini(&j->model);
-		if (bk_ledger_meta_copy(&j->model, bk_reader_meta(r)) != 0) {
-			bk_ledger_meta_init(&j->model);
-			j->is_out_of_memory = true;
-		}
+		xcheck(bk_ledger_meta_copy(&j->model, bk_reader_meta(r)));
 	}
 	bk_reader_free(r);
 	return (j->is_out_of_memory ? BK_ENOMEM : status);

@@ -395,8 +395,6 @@ repair_batch_run(struct bk_runtime *s, const int64_t *ids, size_t n,
 
 	m.jobs = xcalloc((size_t)o.jobs, sizeof(*m.jobs));
 	m.postponed = xcalloc(n + 1, sizeof(*m.postponed));
-	if (delays == NULL)
-		status = BK_ENOMEM;
 	o.replicate.who = repair_process_name();
 	/* Before entries are given up, every bookie must be asked. */
 	if (!o.replicate.lose) {

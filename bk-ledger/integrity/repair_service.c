@@ -286,9 +286,7 @@ start_service(struct service *s, const struct repair_service_options *o)
 	    .copied = on_refilled,
 	};
 
-	if ((s->delays = delays_new(&s->runtime->client, on_slow_bookie)) ==
-	    NULL)
-		return (-1);
+	s->delays = delays_new(&s->runtime->client, on_slow_bookie);
 	work.replicate.check.delays = refill.delays = s->delays;
 	(void)strlcpy(s->who, repair_process_name(), sizeof(s->who));
 	s->audit = (struct auditor_options){

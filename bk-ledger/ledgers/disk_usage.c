@@ -23,8 +23,7 @@ disk_usage_of_fragment(const struct bk_ledger_meta *m, size_t index)
 	    ((double)m->last_entry + 1));
 }
 
-/* Return the index of a bookie in u->bookies, and add the bookie if it is
- * missing. Return SIZE_MAX if out of memory. */
+/* Return the index of a bookie in u->bookies, and add the bookie if it is missing. */
 static size_t
 find_bookie(struct disk_usage *u, const char *id)
 {
@@ -39,9 +38,8 @@ find_bookie(struct disk_usage *u, const char *id)
 	return (u->nbookies++);
 }
 
-/* Return the element of u->shares, at index `first` or later, that belongs to
- * the bookie `id`. Append a new element if there is none. Return NULL if out of
- * memory. */
+/* Return the element of u->shares, at index `first` or later, that belongs to the bookie
+ * `id`. Append a new element if there is none. */
 static struct disk_share *
 find_share(struct disk_usage *u, size_t first, const char *id)
 {
@@ -50,8 +48,6 @@ find_share(struct disk_usage *u, size_t first, const char *id)
 	for (size_t i = first; i < u->nshares; i++)
 		if (u->shares[i].bookie == bookie)
 			return (&u->shares[i]);
-	if (bookie == SIZE_MAX)
-		return (NULL);
 	XARRAY_GROW(u->shares, u->nshares);
 	u->shares[u->nshares] =
 	    (struct disk_share){.usage = u, .bookie = bookie};

@@ -54,7 +54,7 @@ add_indexes(struct bk_runtime *s, struct tally *t)
 {
 	const struct log_contents *c = t->contents;
 	int64_t *ids = xcalloc(c->indexes.n, sizeof(*ids));
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 
 	t->entries = xcalloc(c->n + 1, sizeof(*t->entries));
 	for (size_t i = 0; i < c->indexes.n; i++)

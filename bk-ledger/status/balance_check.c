@@ -54,8 +54,9 @@ forecast(struct survey *v)
 	status = balance_survey_read(v->runtime, &v->bookies, &survey);
 	bk_fiber_unlimit(outer);
 	f->is_late = status == BK_ETIMEOUT;
-	if (status == BK_OK && balance_plan_make(&survey.model, &plan) == 0 &&
-	    plan.nmoves > 0) {
+	if (status == BK_OK)
+		balance_plan_make(&survey.model, &plan);
+	if (plan.nmoves > 0) {
 		f->bytes = plan.bytes;
 		f->high = plan.after.high;
 	}

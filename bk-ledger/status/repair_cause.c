@@ -22,21 +22,18 @@ query_space(void *arg, size_t i)
 	return (BK_OK);
 }
 
-int
+void
 repair_causes_init(struct repair_causes *k, const struct survey *v)
 {
 	size_t n = v->bookies.n;
 
 	*k = (struct repair_causes){.survey = v,
 	    .spaces = xcalloc(n + 1, sizeof(*k->spaces))};
-	if (k->spaces == NULL)
-		return (-1);
 	for (size_t i = 0; i < n; i++)
 		k->spaces[i] = (struct repair_space){INT64_MAX, INT64_MAX};
 	bk_client_defaults(&v->runtime->client);
 	/* The space of a bookie that is not asked stays unknown. */
 	(void)bk_fiber_each(v->runtime->env, n, n + 1, query_space, k);
-	return (0);
 }
 
 void

@@ -23,8 +23,8 @@ struct repair_causes {
 	size_t ledgers[CAUSES];
 };
 
-/* Ask the bookies for their space, blocking. Return -1 if out of memory. */
-int repair_causes_init(struct repair_causes *k, const struct survey *v);
+/* Ask the bookies for their space, blocking. */
+void repair_causes_init(struct repair_causes *k, const struct survey *v);
 /* Count an under-replicated ledger under its main cause, blocking. */
 void repair_causes_add(struct repair_causes *k, int64_t ledger_id,
     const struct check_result *found);

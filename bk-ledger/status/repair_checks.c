@@ -244,10 +244,7 @@ check_replicas(struct survey *v)
 	enum bk_status status;
 	bool failed;
 
-	if (repair_causes_init(&causes, v) != 0) {
-		free(verdicts);
-		return (BK_ENOMEM);
-	}
+	repair_causes_init(&causes, v);
 	failed = check_ledgers(v, verdicts, &causes, &named, &few, exposed);
 	repair_causes_fini(&causes);
 	status = add_marks(v, verdicts);

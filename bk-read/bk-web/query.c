@@ -68,14 +68,11 @@ add_argument(struct query *q, const char *format, ...)
 {
 	va_list ap;
 	char *argument;
-	int length;
 
 	XARRAY_RESERVE(q->argv, q->capacity, q->argc + 2);
 	va_start(ap, format);
-	length = vasprintf(&argument, format, ap);
+	xcheck(vasprintf(&argument, format, ap) == -1);
 	va_end(ap);
-	if (length == -1)
-		return (QUERY_NO_MEMORY);
 	q->argv[q->argc++] = argument;
 	q->argv[q->argc] = nullptr;
 	return (QUERY_OK);

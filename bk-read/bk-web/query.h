@@ -15,7 +15,7 @@ struct query {
 	char refusal[256]; /* A sentence that explains a failure. */
 };
 
-enum query_result { QUERY_OK, QUERY_INVALID, QUERY_NO_MEMORY };
+enum query_result { QUERY_OK, QUERY_INVALID };
 
 /* Return the command with this name, which is the path of its requests, or NULL. */
 const struct command *query_command(const char *name);

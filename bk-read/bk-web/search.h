@@ -12,7 +12,7 @@
 
 struct searches;
 
-/* This handles SIGCHLD. Return NULL if out of memory. */
+/* This handles SIGCHLD. Return NULL if SIGCHLD cannot be watched. */
 struct searches *searches_new(struct bk_loop *loop,
     struct bk_http_server *http);
 /* End all searches, and wait for their processes. `all` may be NULL. */

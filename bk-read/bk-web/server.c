@@ -91,10 +91,10 @@ serve_file(const struct server *s, struct evhttp_request *req, const char *name)
 	} else if (method != EVHTTP_REQ_GET && method != EVHTTP_REQ_HEAD) {
 		set_header(req, "Allow", "GET, HEAD");
 		refuse(s, req, HTTP_BADMETHOD, "A file needs the method GET.");
-	} else if (evbuffer_add_reference(evhttp_request_get_output_buffer(req),
-		       content.data, content.len, nullptr, nullptr) == -1) {
-		refuse(s, req, HTTP_SERVUNAVAIL, "bk-web is out of memory.");
 	} else {
+		xcheck(evbuffer_add_reference(evhttp_request_get_output_buffer(
+						  req),
+		    content.data, content.len, nullptr, nullptr));
 		set_header(req, "Content-Type", type);
 		bk_http_reply(s->http, req, HTTP_OK);
 	}
@@ -113,8 +113,7 @@ start_search(const struct server *s, struct evhttp_request *req,
 	set_header(req, "Content-Type", "application/x-ndjson");
 	if (result == QUERY_INVALID)
 		refuse(s, req, HTTP_BADREQUEST, "%s", q.refusal);
-	else if (result == QUERY_NO_MEMORY ||
-	    searches_start(s->searches, &q, req) == -1)
+	else if (searches_start(s->searches, &q, req) == -1)
 		refuse(s, req, HTTP_SERVUNAVAIL,
 		    "bk-web cannot start the search: %s.", strerror(errno));
 	query_fini(&q);

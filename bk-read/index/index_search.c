@@ -6,6 +6,7 @@
  */
 #include "bk-read/index/index_search.h"
 
+#include "base/xalloc.h"
 #include "client/index/index_keys.h"
 #include "client/index/index_reader.h"
 #include "client/index/index_stamp.h"
@@ -109,28 +110,26 @@ offer_key(struct alternative *s, struct bk_bytes key)
 		s->keys[weakest] = key;
 }
 
-static int
+static void
 choose_keys(struct alternative *s, const struct bk_bytes *texts, size_t ntexts)
 {
 	static const uint8_t padding[BK_KEYS_PADDING];
 	struct bk_key_scan scan;
 
-	for (size_t i = 0; i < ntexts; i++)
-		if (bk_buf_put(&s->texts, texts[i].data, texts[i].len) != 0 ||
-		    bk_buf_put_u8(&s->texts, '\n') != 0)
-			return (-1);
-	if (bk_buf_put(&s->texts, padding, sizeof(padding)) != 0)
-		return (-1);
+	for (size_t i = 0; i < ntexts; i++) {
+		xbuf_put(&s->texts, texts[i].data, texts[i].len);
+		xbuf_put_u8(&s->texts, '\n');
+	}
+	xbuf_put(&s->texts, padding, sizeof(padding));
 	bk_key_scan_init(&scan,
 	    (struct bk_bytes){bk_buf_head(&s->texts),
 		bk_buf_len(&s->texts) - sizeof(padding)});
 	while (bk_key_scan_step(&scan))
 		for (size_t i = 0; i < scan.nkeys; i++)
 			offer_key(s, bk_key_scan_at(&scan, i));
-	return (0);
 }
 
-static int
+static void
 add_demand(struct index_search *s, uint8_t demand, const struct bk_bytes *texts,
     size_t ntexts, bool any)
 {
@@ -140,19 +139,17 @@ add_demand(struct index_search *s, uint8_t demand, const struct bk_bytes *texts,
 		struct alternative *a = &s->alternatives[s->nalternatives++];
 
 		*a = (struct alternative){.demand = demand};
-		if (choose_keys(a, texts + i, any ? 1 : ntexts) != 0)
-			return (-1);
+		choose_keys(a, texts + i, any ? 1 : ntexts);
 		if (a->nkeys == 0) {
 			while (s->nalternatives > first)
 				bk_buf_fini(
 				    &s->alternatives[--s->nalternatives].texts);
-			return (0);
+			return;
 		}
 		most = MAX(most, a->nkeys);
 	}
 	s->most_keys = most;
 	s->demands |= demand;
-	return (0);
 }
 
 /* The number of lookups in one index. All texts of `exempt` count as one. */
@@ -162,7 +159,7 @@ count_lookups(const struct index_search *s)
 	return (s->nalternatives + (s->nexempt > 0));
 }
 
-static int
+static void
 choose_alternatives(struct index_search *s)
 {
 	const struct index_query *q = &s->query;
@@ -172,24 +169,19 @@ choose_alternatives(struct index_search *s)
 	while (q->nalso > 0 && q->exempt[nexempt] != NULL)
 		nexempt++;
 	n = (q->any ? ntexts : 1) + q->nalso + nexempt;
-	if ((s->alternatives = calloc(n + 1, sizeof(*s->alternatives))) == NULL)
-		return (-1);
-	if (ntexts > 0 &&
-	    add_demand(s, DEMAND_TEXTS, q->texts, ntexts, q->any) != 0)
-		return (-1);
-	if (q->nalso > 0 &&
-	    add_demand(s, DEMAND_ALSO, q->also, q->nalso, true) != 0)
-		return (-1);
+	s->alternatives = xcalloc(n + 1, sizeof(*s->alternatives));
+	if (ntexts > 0)
+		add_demand(s, DEMAND_TEXTS, q->texts, ntexts, q->any);
+	if (q->nalso > 0)
+		add_demand(s, DEMAND_ALSO, q->also, q->nalso, true);
 	while ((s->demands & DEMAND_ALSO) != 0 && s->nexempt < nexempt) {
 		struct bk_bytes text = bk_text_bytes(q->exempt[s->nexempt]);
 
 		n = s->nalternatives + s->nexempt++;
-		if (choose_keys(&s->alternatives[n], &text, 1) != 0)
-			return (-1);
+		choose_keys(&s->alternatives[n], &text, 1);
 	}
 	s->width =
 	    MIN(count_lookups(s), INDEX_READERS_MAX / MAX(s->most_keys, 1));
-	return (0);
 }
 
 static bool
@@ -237,25 +229,21 @@ list_indexes(void *arg)
 	struct index_search *s = arg;
 
 	read_store(s);
-	if ((s->segments = calloc(s->nodes.n + 1, sizeof(*s->segments))) ==
-	    NULL)
-		s->nodes.n = 0;
+	s->segments = xcalloc(s->nodes.n + 1, sizeof(*s->segments));
 	bk_event_signal(&s->listed);
 }
 
 struct index_search *
 index_search_new(const struct index_query *query)
 {
-	struct index_search *s = calloc(1, sizeof(*s));
+	struct index_search *s = xcalloc(1, sizeof(*s));
 
-	if (s == NULL)
-		return (NULL);
 	s->query = *query;
 	s->group_size = FIRST_GROUP;
-	if (choose_alternatives(s) == 0 &&
-	    (s->most_keys == 0 ||
-		bk_fiber_run(query->client->env, &s->lister, list_indexes, s) ==
-		    BK_OK))
+	choose_alternatives(s);
+	if (s->most_keys == 0 ||
+	    bk_fiber_run(query->client->env, &s->lister, list_indexes, s) ==
+		BK_OK)
 		return (s);
 	index_search_free(s);
 	return (NULL);
@@ -485,7 +473,7 @@ struct verdict {
 	bool is_indexed;
 };
 
-static enum bk_status
+static void
 apply_segment(const struct index_search *s, const struct segment *segment,
     struct verdict *v)
 {
@@ -496,16 +484,15 @@ apply_segment(const struct index_search *s, const struct segment *segment,
 	    bk_index_source_continues(&v->source, &t->parts[0].source))
 		p = &t->parts[0];
 	if (p == NULL)
-		return (BK_OK);
+		return;
 	v->is_indexed = true;
 	for (size_t i = p->first_block; i < p->first_block + p->nblocks; i++) {
 		const struct bk_run *block = &segment->table.blocks[i];
 
-		if (!may_match(s, segment, i) &&
-		    bk_runs_add(&v->excluded, block->first, block->last) != 0)
-			return (BK_ENOMEM);
+		if (!may_match(s, segment, i))
+			xcheck(bk_runs_add(&v->excluded, block->first,
+			    block->last));
 	}
-	return (BK_OK);
 }
 
 static enum bk_status
@@ -539,11 +526,13 @@ consult_indexes(struct index_search *s, uint64_t position, struct verdict *v)
 		if (s->nodes.node[i].last.position >= position &&
 		    (s->segments[i].is_requested ||
 			(status = look_up_group(s, i)) == BK_OK))
-			status = apply_segment(s, &s->segments[i], v);
+			apply_segment(s, &s->segments[i], v);
 	if (!v->is_indexed && v->source.length != BK_INDEX_UNKNOWN &&
-	    !bk_runs_contain(&s->counted, (int64_t)position) &&
-	    bk_runs_add(&s->counted, (int64_t)position, (int64_t)position) == 0)
+	    !bk_runs_contain(&s->counted, (int64_t)position)) {
+		xcheck(bk_runs_add(&s->counted, (int64_t)position,
+		    (int64_t)position));
 		s->unindexed += v->source.length;
+	}
 	return (status);
 }
 
@@ -556,7 +545,6 @@ index_search_ledger(struct index_search *s, struct bk_named_log_ledger ledger,
 	enum bk_status status = BK_OK;
 	struct verdict v = {0};
 	int64_t next = 0;
-	int failed = 0;
 
 	if ((bk_index_source_init(&v.source, ledger.ledger_id, meta) ||
 		bk_index_source_init_open(&v.source, ledger.ledger_id, meta)) &&
@@ -564,15 +552,15 @@ index_search_ledger(struct index_search *s, struct bk_named_log_ledger ledger,
 		status = consult_indexes(s, ledger.position, &v);
 	candidates->set.n = 0;
 	for (size_t i = 0; i < v.excluded.set.n; i++) {
-		failed |= bk_runs_add(candidates, next,
-		    bk_runs_at(&v.excluded, i).first - 1);
+		xcheck(bk_runs_add(candidates, next,
+		    bk_runs_at(&v.excluded, i).first - 1));
 		next = bk_runs_at(&v.excluded, i).last + 1;
 	}
-	failed |= bk_runs_add(candidates, next,
+	xcheck(bk_runs_add(candidates, next,
 	    v.is_indexed && meta->state == BK_LEDGER_CLOSED ? meta->last_entry :
-							      BK_ENTRY_ID_MAX);
+							      BK_ENTRY_ID_MAX));
 	bk_runs_fini(&v.excluded);
-	return (failed != 0 ? BK_ENOMEM : status);
+	return (status);
 }
 
 static int

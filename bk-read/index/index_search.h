@@ -57,8 +57,8 @@ bool index_search_has_keys(const struct index_search *s);
  * are reported. If no index applies, the only run is 0 to BK_ENTRY_ID_MAX.
  *
  * The call blocks while it reads indexes, which it does for many neighbouring
- * ledgers at once. Only one call may be in progress. It fails only with BK_ENOMEM
- * or an error of bk_fiber_check().
+ * ledgers at once. Only one call may be in progress. It fails only with an
+ * error of bk_fiber_check().
  */
 enum bk_status index_search_ledger(struct index_search *s,
     struct bk_named_log_ledger ledger, const struct bk_ledger_meta *meta,

@@ -33,7 +33,7 @@ int
 before_look_up(struct run *run)
 {
 	const struct options *o = run->o;
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	int64_t *ids;
 
 	if (o->nends == 0)

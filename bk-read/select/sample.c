@@ -38,10 +38,7 @@ sample_new(const struct options *o, bool lists_values)
 
 	*s = (struct sample){o, key_survey_new(&o->field_options, keys, n),
 	    .values = value_survey_new(o->where, lists_values)};
-	if (s->keys != NULL && s->values != NULL)
-		return (s);
-	sample_free(s);
-	return (NULL);
+	return (s);
 }
 
 static bool

@@ -6,7 +6,7 @@
 
 struct sample;
 
-/* Returns NULL when out of memory. For `lists_values`, see value_survey_new(). */
+/* For `lists_values`, see value_survey_new(). */
 struct sample *sample_new(const struct options *o, bool lists_values);
 /* Reads some entries of a source, unless they cannot change the warnings. Errors are ignored. */
 void sample_add(struct sample *s, const struct selection *source);

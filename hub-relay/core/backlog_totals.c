@@ -124,7 +124,7 @@ sort_by_size(struct backlog_totals *t)
 		qsort(t->all, t->n, sizeof(struct backlog_total *), by_size);
 }
 
-int
+void
 backlog_totals_put(struct backlog_totals *t, const struct intern_table *names,
     struct bk_buf *rows)
 {
@@ -148,5 +148,4 @@ backlog_totals_put(struct backlog_totals *t, const struct intern_table *names,
 		if (b->count > 0)
 			xcheck(bk_hub_sub_state_put(&row, rows));
 	}
-	return (t->failed ? -1 : 0);
 }

@@ -29,7 +29,6 @@ struct backlog_totals {
 	struct backlog_total **all;
 	size_t n, size;
 	struct bk_hash_table index;
-	bool failed; /* memory ran out */
 };
 
 void backlog_totals_fini(struct backlog_totals *t);
@@ -44,8 +43,8 @@ void backlog_totals_describe(struct backlog_totals *t,
 /* Sort t->all by the number of messages, in descending order. */
 void backlog_totals_sort(struct backlog_totals *t);
 /* Append the largest backlogs by size, and that of the dead letters, as the rows of
- * BK_HUB_REQ_BACKLOGS. Return 0, or -1 when out of memory. */
-int backlog_totals_put(struct backlog_totals *t,
+ * BK_HUB_REQ_BACKLOGS. */
+void backlog_totals_put(struct backlog_totals *t,
     const struct intern_table *names, struct bk_buf *rows);
 
 #endif

@@ -1,6 +1,7 @@
 /* hub_peers.c - stores and reads the nodes that list each hub's remote regions. */
 #include "hub-relay/core/hub_peers.h"
 
+#include "base/xalloc.h"
 #include "meta/codec/lines.h"
 #include "meta/codec/read_back.h"
 #include "meta/ledger/tree.h"
@@ -16,21 +17,19 @@
 
 /* Append a line for each address of "NAME=ADDRESS,...". A value that no line can
  * hold cannot name a region or a socket either. */
-static int
+static void
 put_peer(const char *peer, struct bk_buf *out)
 {
 	size_t name = strcspn(peer, "="), len;
 
 	if (strchr(peer, '\n') != NULL)
-		return (0);
+		return;
 	for (const char *at = peer + name; *at != '\0'; at += len) {
 		len = strcspn(++at, ",");
-		if (name + len < VALUE_MAX &&
-		    bk_buf_printf(out, "peer %.*s=%.*s\n", (int)name, peer,
-			(int)len, at) == -1)
-			return (-1);
+		if (name + len < VALUE_MAX)
+			xbuf_printf(out, "peer %.*s=%.*s\n", (int)name, peer,
+			    (int)len, at);
 	}
-	return (0);
 }
 
 static int
@@ -38,15 +37,14 @@ encode(const struct peer_node *p, struct bk_buf *out)
 {
 	const char *all = (const char *)bk_buf_head(&p->peers);
 
-	if (bk_hub_info_encode(&p->hub, out) == -1 ||
-	    bk_buf_printf(out, "keep-ms %" PRId64 "\nkeep-bytes %" PRId64 "\n",
-		p->keep_ms, p->keep_bytes) == -1 ||
-	    (p->is_keep_default &&
-		bk_buf_printf(out, "keep-default 1\n") == -1))
+	if (bk_hub_info_encode(&p->hub, out) == -1)
 		return (-1);
+	xbuf_printf(out, "keep-ms %" PRId64 "\nkeep-bytes %" PRId64 "\n",
+	    p->keep_ms, p->keep_bytes);
+	if (p->is_keep_default)
+		xbuf_printf(out, "keep-default 1\n");
 	for (size_t i = 0; i < bk_buf_len(&p->peers); i += strlen(all + i) + 1)
-		if (put_peer(all + i, out) == -1)
-			return (-1);
+		put_peer(all + i, out);
 	return (0);
 }
 
@@ -67,9 +65,8 @@ decode(struct bk_bytes text, struct peer_node *p)
 			p->keep_bytes = bk_digits_value(value);
 		else if (strcmp(line, "keep-default") == 0)
 			p->is_keep_default = strcmp(value, "1") == 0;
-		else if (strcmp(line, "peer") == 0 &&
-		    bk_buf_put(&p->peers, value, strlen(value) + 1) == -1)
-			status = BK_ENOMEM;
+		else if (strcmp(line, "peer") == 0)
+			xbuf_put(&p->peers, value, strlen(value) + 1);
 	}
 	return (p->keep_ms < 0 || p->keep_bytes < 0 ? BK_EBADMETA : status);
 }
@@ -145,15 +142,13 @@ peer_node_drop(const struct bk_tree *t, const struct peer_node *p,
 	struct peer_node rest = *p;
 	struct bk_buf text = {0};
 	enum bk_status status;
-	bool failed = false;
 
 	rest.peers = (struct bk_buf){0};
 	for (size_t i = 0; i < bk_buf_len(&p->peers); i += strlen(all + i) + 1)
 		if (!names_region(all + i, region))
-			failed |= bk_buf_put(&rest.peers, all + i,
-				      strlen(all + i) + 1) == -1;
+			xbuf_put(&rest.peers, all + i, strlen(all + i) + 1);
 	bk_tree_path(t, path, PARENT "/%s", p->hub.id);
-	if (failed || encode(&rest, &text) == -1)
+	if (encode(&rest, &text) == -1)
 		status = BK_ENOMEM;
 	else if (bk_buf_len(&rest.peers) == 0)
 		status = bk_node_remove(t->meta, path, p->version);
@@ -211,7 +206,7 @@ read_one(const struct bk_tree *t, struct bk_watch w, const char *id,
 		list->of[list->n++] = p;
 	else
 		bk_buf_fini(&p.peers);
-	return (status == BK_ENOMEM ? status : BK_OK);
+	return (BK_OK);
 }
 
 enum bk_status
@@ -222,9 +217,7 @@ peer_node_read(const struct bk_tree *t, struct bk_watch w,
 	enum bk_status status = read_ids(t, w, &ids);
 
 	*list = (struct peer_node_list){
-	    .of = calloc(ids.nchildren + 1, sizeof(*list->of))};
-	if (list->of == NULL)
-		status = BK_ENOMEM;
+	    .of = xcalloc(ids.nchildren + 1, sizeof(*list->of))};
 	for (size_t i = 0; status == BK_OK && i < ids.nchildren; i++)
 		status = read_one(t, w, ids.children[i], list);
 	bk_node_fini(&ids);

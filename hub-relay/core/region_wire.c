@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-int
+void
 region_msg_put(const struct region_msg *r, struct bk_buf *out)
 {
 	uint8_t *start = xbuf_reserve(out,
@@ -17,8 +17,6 @@ region_msg_put(const struct region_msg *r, struct bk_buf *out)
 		r->items.len + BK_HUB_SMALL);
 	uint8_t *p = start;
 
-	if (p == NULL)
-		return (-1);
 	p = bk_hub_put_bytes(p, F_RELAY_REGION, r->region);
 	p = bk_hub_put_bytes(p, F_RELAY_INSTANCE, r->instance);
 	p = bk_hub_put_bytes(p, F_RELAY_KEY, r->key);
@@ -37,7 +35,6 @@ region_msg_put(const struct region_msg *r, struct bk_buf *out)
 	if (r->items.len > 0)
 		memcpy(p, r->items.data, r->items.len);
 	bk_buf_commit(out, (size_t)(p - start) + r->items.len);
-	return (0);
 }
 
 static void
@@ -129,7 +126,7 @@ region_msg_decode(struct bk_bytes bytes, struct region_msg *r)
 	return (bk_cursor_done(&c) ? BK_OK : BK_EPROTO);
 }
 
-int
+void
 region_item_put(const struct region_item *item, struct bk_buf *items)
 {
 	uint8_t *start = xbuf_reserve(items,
@@ -138,8 +135,6 @@ region_item_put(const struct region_item *item, struct bk_buf *items)
 	struct bk_pb_part part;
 	uint8_t *p = start;
 
-	if (p == NULL)
-		return (-1);
 	p = bk_pb_begin(&part, p, F_RELAY_ITEM,
 	    item->topic.len + item->message.len + item->grant.len + 6);
 	p = bk_hub_put_bytes(p, F_ITEM_TOPIC, item->topic);
@@ -150,7 +145,6 @@ region_item_put(const struct region_item *item, struct bk_buf *items)
 	p = bk_hub_put_bytes(p, F_ITEM_GRANT, item->grant);
 	p = bk_pb_end(&part, p);
 	bk_buf_commit(items, (size_t)(p - start));
-	return (0);
 }
 
 static bool

@@ -18,8 +18,7 @@
  *
  * INTEREST and CONFIRM have no response. Every message is a struct region_msg,
  * carried in the relay field of a request or the result field of a response.
- * Decoded structs point into the input. The put functions append to a buffer
- * and return 0, or -1 when out of memory.
+ * Decoded structs point into the input. The put functions append to a buffer.
  */
 #ifndef HUB_REGION_WIRE_H
 #define HUB_REGION_WIRE_H
@@ -70,7 +69,7 @@ struct region_msg {
 	bool is_partial;
 	struct bk_bytes items; /* concatenated encoded items */
 };
-int region_msg_put(const struct region_msg *r, struct bk_buf *out);
+void region_msg_put(const struct region_msg *r, struct bk_buf *out);
 enum bk_status region_msg_decode(struct bk_bytes bytes, struct region_msg *r);
 
 struct region_item {
@@ -90,7 +89,7 @@ struct region_item {
 };
 /* Append or decode one item. region_item_next() returns false after the last
  * item, and also sets items->failed if the input is malformed. */
-int region_item_put(const struct region_item *item, struct bk_buf *items);
+void region_item_put(const struct region_item *item, struct bk_buf *items);
 bool region_item_next(struct bk_cursor *items, struct region_item *item);
 
 #endif

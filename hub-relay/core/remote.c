@@ -95,7 +95,6 @@ remotes_add(struct remotes *rs, const char *peer, const char *self, bool is_own,
 
 	if ((*why = validate_peer(peer, self, &name)) != NULL)
 		return (NULL);
-	*why = "out of memory";
 	r = find(rs, (struct bk_bytes){(const uint8_t *)peer, name});
 	if (r == NULL) {
 		r = xcalloc(1, sizeof(*r));

@@ -62,8 +62,8 @@ delays_due(const struct delays *t, const struct delayed *d)
 
 void delays_fini(struct delays *t);
 
-/* Add a message whose id is above all others. It joins the queue in delays_place().
- * Return 0, or -1 when out of memory. */
+/* Add a message whose id is above all others. It joins the queue in delays_place(). Return
+ * 0, or -1 if the table has DELAYS_MAX entries. */
 int delays_add(struct delays *t, const struct delayed *d);
 /* Give a log position to those messages up to the id `last` that have none. */
 void delays_place(struct delays *t, uint64_t last,

@@ -291,13 +291,12 @@ start_queued(void *arg)
 	}
 }
 
-int
+void
 catchup_init(struct deliver *d)
 {
 	struct bk_env *env = d->hub->runtime->env;
 
-	d->catchup_timer = env->ops->timer_new(env, start_queued, d);
-	return (d->catchup_timer == NULL ? -1 : 0);
+	d->catchup_timer = xnonnull(env->ops->timer_new(env, start_queued, d));
 }
 
 void
@@ -449,10 +448,7 @@ read_next(struct attachment *a)
 		next_hit(c);
 	if (c->i < c->n) {
 		c->read = read_entry(a, c->hits[c->i].pos, on_entry, a);
-		if (c->read == NULL)
-			failed(a, BK_ENOMEM);
-		else
-			read_ahead(a);
+		read_ahead(a);
 	} else if (c->early) {
 		c->awaits_hits = true;
 	} else if (c->early_status != BK_OK && c->early_status != BK_ENOENTRY) {

@@ -39,10 +39,7 @@ deliver_new(struct hub *hub, struct topics *topics, struct log *log,
 	d->index = ix;
 	d->events = *events;
 	d->arg = arg;
-	if (catchup_init(d) == -1) {
-		free(d);
-		return (NULL);
-	}
+	catchup_init(d);
 	return (d);
 }
 
@@ -130,17 +127,16 @@ attachment_source(const struct attachment *a)
 	    (struct attachment_source){d->hub, d->topics, d->log, d->index});
 }
 
-/* Give an attachment its filter, if it needs one. Return false when out of memory. */
-static bool
+/* Give an attachment its filter, if it needs one. */
+static void
 set_filter(struct attachment *a, const struct attachment_params *p)
 {
 	struct bk_bytes viewed = filter_view_option(p->options);
 
 	if (!p->filtered && (!p->is_transient || viewed.len == 0))
-		return (true);
+		return;
 	a->filter =
 	    p->filtered ? filter_new(p->options) : filter_new_view(viewed);
-	return (a->filter != NULL);
 }
 
 struct bk_hub_prefs
@@ -171,8 +167,6 @@ deliver_attach(struct deliver *d, const struct attachment_params *p)
 {
 	struct attachment *a = attachment_table_alloc(d);
 
-	if (a == NULL)
-		return (NULL);
 	attachment_set_state(a, ATTACHMENT_WAITING);
 	a->generation = p->generation;
 	a->topic = p->topic;
@@ -187,11 +181,7 @@ deliver_attach(struct deliver *d, const struct attachment_params *p)
 	a->individual = p->individual;
 	a->is_halted = attachment_prefs(a).pause_ms != 0;
 	a->behind = a->next <= topics_at(d->topics, p->topic)->last;
-	if (!set_filter(a, p)) {
-		filter_free(a->filter);
-		attachment_table_release(a);
-		return (NULL);
-	}
+	set_filter(a, p);
 	attachment_table_add(a);
 	a->client = p->client;
 	a->client_id = p->client_id;
@@ -293,15 +283,13 @@ deliver_evict(struct attachment *a)
 {
 	struct attachment *mark = attachment_table_alloc(a->deliver);
 
-	if (mark != NULL) {
-		attachment_set_state(mark, ATTACHMENT_EVICTED);
-		mark->topic = a->topic;
-		mark->subscriber = a->subscriber;
-		attachment_table_add(mark);
-		mark->client = a->client;
-		client_join(mark);
-		intern_ref(a->deliver->hub->names, mark->subscriber);
-	}
+	attachment_set_state(mark, ATTACHMENT_EVICTED);
+	mark->topic = a->topic;
+	mark->subscriber = a->subscriber;
+	attachment_table_add(mark);
+	mark->client = a->client;
+	client_join(mark);
+	intern_ref(a->deliver->hub->names, mark->subscriber);
 	deliver_detach(a);
 }
 

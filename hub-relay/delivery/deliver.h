@@ -64,8 +64,7 @@ struct job_queue_ops {
 	void (*refresh)(struct job_list *l);
 };
 
-/* Create a shard's delivery state. events is copied. Return NULL when out of
- * memory. */
+/* Create a shard's delivery state. events is copied. */
 struct deliver *deliver_new(struct hub *hub, struct topics *topics,
     struct log *log, struct index *ix, const struct deliver_events *events,
     void *arg);
@@ -132,8 +131,7 @@ struct attachment *deliver_next(const struct deliver *d, uint32_t topic,
     const struct attachment *a);
 bool attachment_is_native(const struct attachment *a);
 bool attachment_is_transient(const struct attachment *a);
-/* Create an attachment for a subscriber that has none. Return NULL when out of
- * memory. */
+/* Create an attachment for a subscriber that has none. */
 struct attachment *deliver_attach(struct deliver *d,
     const struct attachment_params *p);
 /*

@@ -235,8 +235,7 @@ client_stalled(struct client *c)
 
 /* attachment_table.c */
 
-/* Allocate a zeroed attachment from the pool and set its `number`. Return NULL
- * when out of memory. */
+/* Allocate a zeroed attachment from the pool and set its `number`. */
 struct attachment *attachment_table_alloc(struct deliver *d);
 void attachment_table_release(struct attachment *a);
 void attachment_table_add(struct attachment *a);
@@ -258,10 +257,8 @@ void attachment_table_fini(struct deliver *d);
  * an attachment ("parked").
  */
 void idle_park(struct attachment *a);
-/*
- * Recreate the attachment of a parked (idle, but still connected) subscription.
- * Return NULL if the subscription is not parked, or when out of memory.
- */
+/* Recreate the attachment of a parked (idle, but still connected) subscription. Return NULL
+ * if the subscription is not parked. */
 struct attachment *idle_wake(struct deliver *d, uint32_t topic,
     uint32_t subscriber);
 /* Recreate the attachments that idle_park() freed for a topic's
@@ -379,7 +376,7 @@ void client_wake(struct client *c, unsigned n);
 
 /* catchup.c */
 
-int catchup_init(struct deliver *d);
+void catchup_init(struct deliver *d);
 void catchup_enqueue(struct attachment *a);
 /* Cancel an attachment's reads and free its struct catchup, if it has one. */
 void catchup_stop(struct attachment *a);

@@ -50,10 +50,8 @@ filter_new_view(struct bk_bytes subscriber)
 {
 	struct filter *f = filter_new(subscriber);
 
-	if (f != NULL) {
-		f->viewed = f->wanted;
-		f->wanted.len = 0;
-	}
+	f->viewed = f->wanted;
+	f->wanted.len = 0;
 	return (f);
 }
 

@@ -14,8 +14,7 @@ struct filter;
 /* Return true if the hub supports the filter with this name. The supported
  * names are BK_HUB_FILTER and the empty name, which means no filter. */
 bool filter_known(struct bk_bytes name);
-/* Create a filter from an encoded Map, which is copied. Return NULL when out of
- * memory. */
+/* Create a filter from an encoded Map, which is copied. */
 struct filter *filter_new(struct bk_bytes wanted);
 /* Return the value of BK_HUB_VIEW_OPTION in an encoded Map, or an empty name. */
 struct bk_bytes filter_view_option(struct bk_bytes options);

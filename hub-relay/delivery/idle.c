@@ -45,8 +45,7 @@ group_matches(const struct idle_group *g, const struct attachment_params *p)
 	    (!p->filtered || bk_bytes_equal(group_options(g), p->options)));
 }
 
-/* Return the first unused struct idle_group from the free list, or NULL when
- * out of memory. */
+/* Return the first unused struct idle_group from the free list. */
 static struct idle_group *
 first_unused(struct idle *idle)
 {
@@ -68,8 +67,6 @@ group_new(struct deliver *d, const struct attachment_params *p, uint64_t hash)
 	struct bk_hash_slot *slot;
 	uint32_t options = 0;
 
-	if (g == NULL)
-		return (NULL);
 	if (p->filtered && p->options.len > 0)
 		options = intern_string(d->hub->names, p->options);
 	slot = xnonnull(bk_hash_table_add(&d->idle.open, hash));
@@ -206,9 +203,7 @@ idle_park(struct attachment *a)
 		attachment_free(a);
 }
 
-/* Recreate the attachment that was freed when a subscription became idle. When
- * out of memory, return NULL and close the connection, so that the subscriber
- * attaches again. */
+/* Recreate the attachment that was freed when a subscription became idle. */
 static struct attachment *
 wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 {
@@ -226,20 +221,13 @@ wake(struct idle_group *g, uint32_t topic, struct sub *sub)
 		.is_remote = g->is_remote,
 		.options = group_options(g)});
 
-	if (a == NULL) {
-		client_end(g->client, "out of memory");
-	} else {
-		/*
-		 * The attachment need not catch up from the log. The
-		 * subscription was idle, so it has consumed every message that
-		 * was delivered so far. Newer messages will reach it through
-		 * deliver_messages().
-		 */
-		a->behind = false;
-		a->catchup = NULL;
-		attachment_set_state(a, ATTACHMENT_LIVE);
-		d->idle.sweep_due = true;
-	}
+	/* The attachment need not catch up from the log. The subscription was idle, so
+	 * it has consumed every message that was delivered so far. Newer messages will
+	 * reach it through deliver_messages(). */
+	a->behind = false;
+	a->catchup = NULL;
+	attachment_set_state(a, ATTACHMENT_LIVE);
+	d->idle.sweep_due = true;
 	group_leave(g, sub);
 	return (a);
 }

@@ -6,6 +6,7 @@
 
 #include "wire/hedwig/hedwig_delivery.h"
 
+#include <errno.h>
 #include <sys/param.h>
 
 static bool
@@ -28,7 +29,7 @@ flush_frame(struct attachment *a, size_t before, int encoded)
 	struct client_streams *streams = client_streams(a->client);
 
 	if (encoded == -1) {
-		client_end(a->client, "out of memory");
+		client_end(a->client, strerror(errno));
 		return;
 	}
 	if (streams->has_credit)

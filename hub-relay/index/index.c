@@ -178,14 +178,13 @@ bytes_of(const struct index *ix, const struct head *heads, size_t n)
 	return (bytes);
 }
 
-static int
+static void
 write_body(const struct index *ix, struct bk_buf *body)
 {
 	struct head *heads = xreallocarray(NULL, 2 * ix->n + 1, sizeof(*heads));
 	uint32_t *chain = xreallocarray(NULL, ix->n + 1, sizeof(*chain));
 	struct segment s = {.number = index_end(ix)};
 	struct segment_writer w;
-	int rc = -1;
 
 	if (ix->n > 0) {
 		s.low = ix->items[0].pos.ledger;
@@ -194,31 +193,25 @@ write_body(const struct index *ix, struct bk_buf *body)
 	s.ntopics = (uint32_t)find_heads(ix, heads);
 	s.bytes = bytes_of(ix, heads, s.ntopics);
 	segment_begin(&w, &s, body);
-	rc = 0;
 	for (size_t i = 0; i < s.ntopics; i++)
 		put_topic(ix, &w, heads[i], s.number, chain);
 	free(heads);
 	free(chain);
-	return (rc);
 }
 
-int
+void
 index_put(struct index *ix, struct bk_buf *out)
 {
 	struct record r = {.type = REC_INDEX};
 	struct bk_buf body = {0};
-	int rc;
 
-	rc = write_body(ix, &body);
-	if (rc == 0) {
-		r.body = bk_buf_content(&body);
-		log_end_entry(ix->log);
-		(void)log_out(ix->log);
-		record_put(&r, out);
-	}
+	write_body(ix, &body);
+	r.body = bk_buf_content(&body);
+	log_end_entry(ix->log);
+	(void)log_out(ix->log);
+	record_put(&r, out);
 	bk_buf_fini(&body);
-	ix->put = rc == 0;
-	return (rc);
+	ix->put = true;
 }
 
 /* Functions that replace the in-memory index with a stored REC_INDEX record. */
@@ -263,8 +256,6 @@ close_items(struct index *ix, struct bk_shard_position end, uint32_t number)
 	ix->n = ix->bytes = 0;
 	for (i = covered; i < n; i++)
 		if (ix->items[i].bytes != 0)
-			/* push() cannot fail here, because it only adds back an
-			 * element for which the array already has space. */
 			push(ix, &ix->items[i]);
 	if (ix->n == 0) {
 		free(ix->items);

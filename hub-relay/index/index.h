@@ -33,12 +33,11 @@ void index_add_messages(struct index *ix, const struct record *m, size_t n,
 /*
  * index_due() returns true when enough messages are indexed in memory to write
  * their index to the log. index_put() then appends that index as a REC_INDEX to
- * `out`, which is the log's buffer. The record starts a new entry. index_put()
- * returns 0, or -1 when out of memory. The index stays in memory until the
- * stored record is passed to index_apply().
+ * `out`, which is the log's buffer. The record starts a new entry. The index
+ * stays in memory until the stored record is passed to index_apply().
  */
 bool index_due(const struct index *ix);
-int index_put(struct index *ix, struct bk_buf *out);
+void index_put(struct index *ix, struct bk_buf *out);
 /* Apply a stored or replayed REC_INDEX: remember its log position, and drop the
  * messages that it covers from the in-memory index. */
 enum bk_status index_apply(struct index *ix, const struct record *r,
@@ -50,8 +49,8 @@ enum bk_status index_apply(struct index *ix, const struct record *r,
 void index_skip_lost(struct index *ix, const struct record *r,
     struct bk_shard_position lost);
 /* Save or load the index as part of a snapshot: the list of finished segments, and the
- * open segment. index_save() returns 0. index_load() requires that the topics are
- * loaded, and returns BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. */
+ * open segment. index_load() requires that the topics are
+ * loaded, and returns BK_OK, BK_EBADMETA or BK_ENEWER. */
 void index_save(const struct index *ix, struct bk_buf *out);
 enum bk_status index_load(struct index *ix, struct bk_bytes saved);
 
@@ -112,14 +111,14 @@ void index_prune(struct index *ix, index_keep_fn *keep, void *arg);
 /*
  * A scan reads a segment of the log entry by entry, because its REC_INDEX is
  * lost. It passes each surviving record to each(), possibly with some records
- * of adjacent segments. each() returns 0, or -1 when out of memory.
+ * of adjacent segments.
  *
- * The caller sets the first three fields and calls index_scan(). That returns 0
- * and later calls done() from the event loop, or returns -1 when out of memory.
- * To cancel a scan, pass its `read` field to log_read_cancel().
+ * The caller sets the first three fields and calls index_scan(). That later calls
+ * done() from the event loop. To cancel a scan, pass its `read` field to
+ * log_read_cancel().
  */
 struct index_scan {
-	int (*each)(void *arg, const struct record *r,
+	void (*each)(void *arg, const struct record *r,
 	    struct bk_shard_position pos);
 	bk_done_cb *done;
 	void *arg;

@@ -31,8 +31,7 @@ on_entry(void *arg, enum bk_status status, const struct log_entry *entry)
 	if (status == BK_OK)
 		status = entry_open(&reader, entry->payload);
 	while (status == BK_OK && (status = entry_next(&reader, &r)) == BK_OK)
-		if (scan->each(scan->arg, &r, entry->pos) == -1)
-			status = BK_ENOMEM;
+		scan->each(scan->arg, &r, entry->pos);
 	if (status == BK_ENOENTRY || status == LOG_LOST)
 		read_entry(scan, log_next_pos(scan->log, entry->pos));
 	else

@@ -191,20 +191,19 @@ skip_through(struct index_walk *w, uint32_t number)
 	w->back = 0;
 }
 
-static int
+static void
 on_scanned_record(void *arg, const struct record *r,
     struct bk_shard_position pos)
 {
 	struct index_walk *w = arg;
 
 	if (r->type != REC_MSG || r->topic != w->topic || r->id < w->from)
-		return (0);
+		return;
 	if (w->nhits == 0 || pos_compare(w->hits[w->nhits - 1].pos, pos) != 0) {
 		add_hit(w, &(struct index_hit){pos, r->id, r->id});
-		return (0);
+		return;
 	}
 	w->hits[w->nhits - 1].last = r->id;
-	return (0);
 }
 
 static void

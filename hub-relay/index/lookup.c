@@ -20,16 +20,15 @@ on_hits(void *arg, enum bk_status status, const struct index_hit *hits,
 {
 	struct lookup *l = arg;
 
-	if (n > 0) {
-		l->hit = hits[0];
-		l->read = log_read(l->log, l->hit.pos, on_entry, l);
-		status = BK_ENOMEM;
-	}
-	if (l->read == NULL)
+	if (n == 0) {
 		l->done(l, status);
+		return;
+	}
+	l->hit = hits[0];
+	l->read = log_read(l->log, l->hit.pos, on_entry, l);
 }
 
-int
+void
 lookup_start(struct lookup *l, uint64_t id)
 {
 	lookup_fini(l);
@@ -37,7 +36,6 @@ lookup_start(struct lookup *l, uint64_t id)
 	l->reader.left = 0;
 	l->walk = index_walk_new(l->index, l->topic, id);
 	index_walk_next(l->walk, on_hits, l);
-	return (0);
 }
 
 bool

@@ -27,7 +27,7 @@ struct lookup {
 /* Start reading the log entry that holds the topic's first message with an id of at
  * least `id`. Topic numbers are reused, so `id` must not be below the first id that
  * this topic ever had. */
-int lookup_start(struct lookup *l, uint64_t id);
+void lookup_start(struct lookup *l, uint64_t id);
 /* Set *m to the next message in the entry that belongs to the topic and has an
  * id of at least l->id. Return false if there is none. Call this only from
  * done(). */

@@ -64,7 +64,8 @@ struct reclaim *reclaim_new(struct bk_client *c, struct claim *claim,
 void reclaim_free(struct reclaim *r);
 /* Start a pass that frees log space. It examines a bounded number of index
  * segments and writes at most one new ledger. Ledgers numbered `ledger` or
- * higher are left alone. done() is called from the event loop. Only one pass may run at a time. A failed pass loses no message. */
+ * higher are left alone. done() is called from the event loop. Only one pass
+ * may run at a time. A failed pass loses no message. */
 void reclaim_run(struct reclaim *r, uint32_t ledger, bk_done_cb *done,
     void *arg);
 /* Also keep the records of all messages in `delays`, including those that have ended.

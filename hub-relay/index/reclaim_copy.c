@@ -214,13 +214,12 @@ static enum bk_status
 write_entries(struct copier *c, const struct copy_table *positions)
 {
 	struct bk_buf table = {0};
-	enum bk_status status = copy_table_encode(positions, &table) == 0 ?
-	    write_entry(c, &table) :
-	    BK_ENOMEM;
+	enum bk_status status;
 	struct copy_slot *at;
 	size_t read = 0;
 
-	bk_buf_fini(&table);
+	copy_table_encode(positions, &table);
+	status = write_entry(c, &table);
 	for (size_t i = 0; i < positions->n && status == BK_OK; i++) {
 		for (; read < positions->n && read < i + READ_AHEAD; read++) {
 			at = &c->ring[read % READ_AHEAD];

@@ -39,7 +39,6 @@ struct survey {
 	 * shard's metadata. */
 	struct usage *ledgers;
 	size_t n, size;
-	enum bk_status status;
 	/* Positions of the log entries that are still needed; sorted when the
 	 * survey ends. */
 	struct copy_table live;

@@ -113,7 +113,7 @@ count_live(struct reclaim *r, struct bk_shard_position pos, uint64_t n,
 /*
  * `hit` describes a topic's messages in one log entry, and `bytes` is their
  * size. Add the needed part to the totals of its ledger. Return true if the index
- * must keep listing the topic here. Set r->survey.status when out of memory.
+ * must keep listing the topic here.
  */
 static bool
 count_hit(struct reclaim *r, uint32_t topic, const struct index_hit *hit,
@@ -261,7 +261,7 @@ examine_open_hit(void *arg, uint32_t topic, const struct index_hit *hit,
 
 /* End the search for needed messages, and determine which ledgers were examined
  * completely. */
-static enum bk_status
+static void
 end_search(struct reclaim *r)
 {
 	struct survey *s = &r->survey;
@@ -275,12 +275,9 @@ end_search(struct reclaim *r)
 	index_prune(r->index, examine_open_hit, r);
 	if (r->delays != NULL)
 		count_delayed(r, r->delays);
-	if (s->status != BK_OK)
-		return (BK_ENOMEM);
 	cover_ledgers(r);
 	sort_positions(&s->live);
 	assign_positions(r);
-	return (BK_OK);
 }
 
 /*
@@ -328,7 +325,7 @@ examine_segment(struct reclaim *r, const struct segment *st)
 	finish_segment(r, needed);
 }
 
-static int
+static void
 on_scanned_record(void *arg, const struct record *rec,
     struct bk_shard_position pos)
 {
@@ -337,7 +334,6 @@ on_scanned_record(void *arg, const struct record *rec,
 	if (rec->type == REC_MSG)
 		r->survey.scan_found_live |= count_hit(r, rec->topic,
 		    &(struct index_hit){pos, rec->id, rec->id}, rec->body.len);
-	return (0);
 }
 
 static void
@@ -427,7 +423,7 @@ survey_run(struct reclaim *r)
 	uint32_t stays = reclaim_end(r);
 	struct survey *s = &r->survey;
 	struct index_segment next;
-	enum bk_status status;
+	enum bk_status status = BK_OK;
 
 	assert(s->n == 0 && s->live.n == 0);
 	s->next = r->from;
@@ -446,7 +442,7 @@ survey_run(struct reclaim *r)
 		if ((status = read_segment(r, next.pos)) != BK_OK)
 			return (status);
 	}
-	status = end_search(r);
+	end_search(r);
 	for (size_t i = 0; i < s->n && status == BK_OK; i++)
 		status = measure(r, i);
 	return (status);

@@ -13,8 +13,7 @@
 struct client;
 struct server;
 
-/* Create a server. Connections beyond max_connections wait in the listen
- * backlog. Return NULL with errno set to ENOMEM when out of memory. */
+/* Create a server. Connections beyond max_connections wait in the listen backlog. */
 struct server *server_new(struct hub *hub, size_t max_connections);
 /* Close all connections at once and free the server, which may be NULL. */
 void server_free(struct server *s);

@@ -201,7 +201,7 @@ claim_slot(const struct slot *s, struct claim **c)
 	return (status);
 }
 
-static enum bk_status
+static void
 open_shard(struct slot *s, struct claim *c)
 {
 	struct ownership *o = s->ownership;
@@ -211,15 +211,11 @@ open_shard(struct slot *s, struct claim *c)
 	    strcmp(s->owner, o->self.id) == 0 ? "" : s->owner,
 	    sizeof(s->former));
 	slot_set_owner(s, o->self.id, claim_at(c)->epoch);
-	if ((s->shard = shard_open(o->hub, c, &shard_events, s)) == NULL) {
-		claim_free(c);
-		return (BK_ENOMEM);
-	}
+	s->shard = shard_open(o->hub, c, &shard_events, s);
 	s->state = SLOT_OPENING;
 	s->spans_outage = false;
 	note_progress(s);
 	notify_former_owner(s);
-	return (BK_OK);
 }
 
 static void
@@ -234,7 +230,7 @@ take(void *arg)
 	if (status == BK_OK)
 		status = claim_slot(s, &c);
 	if (status == BK_OK)
-		status = open_shard(s, c);
+		open_shard(s, c);
 	if (status == BK_EVERSION)
 		abort_acquire(s);
 	else if (status != BK_OK && status != BK_ECANCELED)

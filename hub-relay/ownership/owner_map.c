@@ -178,13 +178,12 @@ put_idle_times(const struct ownership *o, struct bk_buf *times)
 		bk_buf_consume(times, SIZE_MAX);
 }
 
-int
+void
 ownership_map(struct ownership *o, bool outside, struct bk_buf *result)
 {
 	const struct bk_region *region = &o->hub->region;
 	uint16_t self = hub_index(o, o->self.id);
 	struct bk_buf owners, hubs, idle = {0}, blocked = {0};
-	int r = -1;
 
 	bk_buf_init(&owners);
 	bk_buf_init(&hubs);
@@ -193,7 +192,7 @@ ownership_map(struct ownership *o, bool outside, struct bk_buf *result)
 	put_blocked(o, &blocked);
 	if (!outside)
 		put_idle_times(o, &idle);
-	r = bk_hub_owners_put(
+	xcheck(bk_hub_owners_put(
 	    &(struct bk_hub_owners){
 		.region = bk_text_bytes(region->name),
 		.key = {region->key, sizeof(region->key)},
@@ -209,10 +208,9 @@ ownership_map(struct ownership *o, bool outside, struct bk_buf *result)
 		.is_stale = o->store_silence >= CUT_OFF_TICKS,
 		.restore_id = region->restore_id,
 	    },
-	    result);
+	    result));
 	bk_buf_fini(&owners);
 	bk_buf_fini(&hubs);
 	bk_buf_fini(&idle);
 	bk_buf_fini(&blocked);
-	return (r);
 }

@@ -48,8 +48,8 @@ struct ownership_events {
 	void (*bookies_reached)(void *arg);
 };
 
-/* Register this hub and start acquiring shards. self and events are copied.
- * Return NULL when out of memory. */
+/* Register this hub and start acquiring shards. self and events are copied. Return NULL if
+ * its fiber cannot be started. */
 struct ownership *ownership_new(struct hub *hub, const struct bk_hub_info *self,
     const struct ownership_events *events, void *arg);
 /* Free all shards without releasing them. Call this before the metadata store
@@ -69,10 +69,9 @@ const char *ownership_error(const struct ownership *o, uint32_t shard);
 /* Read a shard's owner from the metadata store again. If another hub owns the
  * shard, the settled() callback is then called to retry the queued requests. */
 void ownership_refresh(struct ownership *o, uint32_t shard);
-/* Append the encoded list of shard owners to `result`. If `outside` is true,
- * use the addresses that hubs advertise to remote regions. Return 0, or -1 when
- * out of memory. */
-int ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
+/* Append the encoded list of shard owners to `result`. If `outside` is true, use the
+ * addresses that hubs advertise to remote regions. */
+void ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
 /* Handle another hub's report that it has acquired a shard. `epoch` is the
  * shard's ownership counter after that acquisition. This hub verifies the
  * report in the metadata store. If the store is unreachable, this hub

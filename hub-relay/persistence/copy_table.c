@@ -27,7 +27,7 @@ pos_compare(struct bk_shard_position a, struct bk_shard_position b)
 	return ((a.entry > b.entry) - (a.entry < b.entry));
 }
 
-int
+void
 copy_table_encode(const struct copy_table *t, struct bk_buf *out)
 {
 	size_t len = 8 + 8 * t->n;
@@ -40,7 +40,6 @@ copy_table_encode(const struct copy_table *t, struct bk_buf *out)
 		bk_be32_put(p + 12 + 8 * i, t->positions[i].entry);
 	}
 	bk_buf_commit(out, len);
-	return (0);
 }
 
 /* Decode the positions and check that they are strictly ascending. */

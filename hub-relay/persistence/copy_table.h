@@ -29,7 +29,7 @@ struct copy_table {
 void copy_table_fini(struct copy_table *t);
 
 /* Append the encoded table to out. */
-int copy_table_encode(const struct copy_table *t, struct bk_buf *out);
+void copy_table_encode(const struct copy_table *t, struct bk_buf *out);
 /* Decode a table. Return BK_OK, BK_EBADMETA, BK_ENEWER or BK_ENOMEM. The caller
  * must call copy_table_fini() only after BK_OK. */
 enum bk_status copy_table_decode(struct bk_bytes entry, struct copy_table *t);

@@ -165,8 +165,6 @@ create_next(void *arg)
 	if (bk_fiber_cancelled())
 		return;
 	assert(l->next == g && g->state == LEDGER_CREATING);
-	if (status == BK_OK && g->number == 0)
-		status = BK_ENOMEM;
 	if (status != BK_OK) {
 		create_failed(l, status);
 		return;

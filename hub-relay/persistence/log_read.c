@@ -282,7 +282,7 @@ on_entry(void *arg, const struct bk_read_entry *e)
 		return (true);
 	}
 	k = cache_payload(s, r->pos, e->payload);
-	complete_entry(s, e->entry_id, k != NULL ? BK_OK : BK_ENOMEM, k);
+	complete_entry(s, e->entry_id, BK_OK, k);
 	cached_unref(k);
 	/*
 	 * Pause the reader after about one full entry's worth of bytes, so that

@@ -6,11 +6,9 @@
 #include "hub-relay/persistence/record.h"
 #include "wire/hedwig/hedwig.h"
 
-/*
- * Append a REC_MSG with the fields of `r` and the encoded message `m` as its
- * body. The output is the same as that of record_put(). m->id must equal r->id.
- * Return the size of the encoded message, or 0 when out of memory.
- */
+/* Append a REC_MSG with the fields of `r` and the encoded message `m` as its body. The
+ * output is the same as that of record_put(). m->id must equal r->id. Return the size of
+ * the encoded message. */
 size_t message_record_put(const struct record *r,
     const struct bk_hub_message *m, struct bk_buf *out);
 

@@ -32,8 +32,8 @@ message_run_add(struct message_run *run, const struct message_template *t,
 	run->unpacked += message_template_record_size(t, body.len);
 }
 
-/* Append a run that is not empty to `out`, directly after its REC_MSG. Return how
- * much padding the entry needs for it, or 0 when out of memory. */
+/* Append a run that is not empty to `out`, directly after its REC_MSG. Return how much
+ * padding the entry needs for it. */
 size_t message_run_put(const struct message_run *run, struct bk_buf *out);
 
 /* If *payload is a packed entry, point it to an unpacked copy of the same length. Set

@@ -91,10 +91,9 @@ query_owners(struct link *k, int64_t now)
 	struct bk_buf relay = {0};
 
 	k->queried = now;
-	if (region_msg_put(&us, &relay) == 0) {
-		r.relay = bk_buf_content(&relay);
-		link_send(k, &r);
-	}
+	region_msg_put(&us, &relay);
+	r.relay = bk_buf_content(&relay);
+	link_send(k, &r);
 	bk_buf_fini(&relay);
 }
 
@@ -169,7 +168,7 @@ link_tick(struct link *k, int64_t now, bool wanted)
 void
 link_send(struct link *k, const struct bk_hub_request *r)
 {
-	/* When out of memory, close the connection rather than silently lose a
+	/* If encoding fails, close the connection rather than silently lose a
 	 * request. */
 	if (bk_hub_request_encode(r, bk_conn_out(k->dialer.conn)) == -1)
 		bk_conn_finish(k->dialer.conn);

@@ -583,7 +583,7 @@ count(const struct region_links *rl, struct bk_hub_region_status *state)
 	return (longest_ms);
 }
 
-int
+void
 links_put_status(const struct links *l, struct bk_buf *out)
 {
 	const struct region_links *rl;
@@ -619,5 +619,4 @@ links_put_status(const struct links *l, struct bk_buf *out)
 		state.state = bk_text_bytes(how);
 		xcheck(bk_hub_region_status_put(&state, out));
 	}
-	return (0);
 }

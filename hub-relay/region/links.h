@@ -21,6 +21,6 @@ void links_free(struct links *l);
  * was overloaded. */
 void links_resume(struct links *l);
 /* Append the response to BK_HUB_REQ_REGIONS to out. */
-int links_put_status(const struct links *l, struct bk_buf *out);
+void links_put_status(const struct links *l, struct bk_buf *out);
 
 #endif

@@ -83,8 +83,8 @@ struct links {
 
 /* link.c */
 
-/* Return the link to an address, creating it if needed, or NULL when out of
- * memory. */
+/* Return the link to an address, creating it if needed, or NULL if the address is too
+ * short. */
 struct link *link_get(struct region_links *rl, struct bk_bytes address);
 void link_free(struct link *k);
 /* Connect if `wanted` is true, and disconnect otherwise. While connected,

@@ -6,6 +6,7 @@
 
 #include "base/xalloc.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 /* A topic with fewer bytes in the batch is not worth a frame of its own. */
@@ -58,14 +59,14 @@ send_topic(struct repl_source *f, struct bk_bytes items)
 		return;
 	start = bk_buf_len(out);
 	bk_buf_consume(result, bk_buf_len(result));
-	if (region_msg_put(&relay, result) == 0 &&
-	    bk_hub_response_encode(&(struct bk_hub_response){.txn_id =
+	region_msg_put(&relay, result);
+	if (bk_hub_response_encode(&(struct bk_hub_response){.txn_id =
 								 f->txn_id,
 				       .result = bk_buf_content(result)},
 		out) == 0)
 		client_flush_messages(f->client, start);
 	else
-		client_end(f->client, "out of memory");
+		client_end(f->client, strerror(errno));
 }
 
 /* Send the large groups, and copy the others to `rest`, which has space for all spans. */

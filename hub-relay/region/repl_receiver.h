@@ -28,9 +28,9 @@ struct repl_receiver_events {
 	void (*ended)(void *arg, enum bk_hub_code code, const char *why);
 };
 
-/* Create a receiver and send its FOLLOW request, which asks the remote hub to
- * start replication. `events` must outlive the receiver. Return NULL if the
- * shard is not serving or is read-only, or when out of memory. */
+/* Create a receiver and send its FOLLOW request, which asks the remote hub to start
+ * replication. `events` must outlive the receiver. Return NULL if the shard is not serving
+ * or is read-only. */
 struct repl_receiver *repl_receiver_new(struct shard *s, struct remote *remote,
     const struct repl_receiver_events *events, void *arg);
 /* Free a receiver whose connection has closed, without calling ended(). `f` may

@@ -54,10 +54,7 @@ repl_source_send(struct repl_source *f, const struct region_msg *relay)
 	struct bk_buf *out = &f->rp->scratch;
 
 	bk_buf_consume(out, bk_buf_len(out));
-	if (region_msg_put(relay, out) == -1) {
-		client_end(f->client, "out of memory");
-		return;
-	}
+	region_msg_put(relay, out);
 	client_respond(f->client,
 	    &(struct bk_hub_response){.txn_id = f->txn_id,
 		.result = bk_buf_content(out)});
@@ -90,10 +87,10 @@ flush_items(struct repl_source *f, bool whole)
 	bk_buf_consume(&f->items, bk_buf_len(&f->items));
 }
 
-/* Add `n` messages of one topic to the batch, if the remote region wants the
- * topic. Skip those that were published in another region, are for one local
- * subscriber or are already sent. Return 0, or -1 when out of memory. */
-static int
+/* Add `n` messages of one topic to the batch, if the remote region wants the topic. Skip
+ * those that were published in another region, are for one local subscriber or are already
+ * sent. */
+static void
 add_messages(struct repl_source *f, const struct record *m, size_t n)
 {
 	const struct topics *topics = f->rp->topics;
@@ -101,7 +98,7 @@ add_messages(struct repl_source *f, const struct record *m, size_t n)
 	uint64_t *sent;
 
 	if (!topics_has(topics, m->topic))
-		return (0);
+		return;
 	item.topic = topics_name(topics, m->topic);
 	sent = interest_find(f->interest, item.topic);
 	/* `sent` is the id of the topic's last sent message. It is NULL if the
@@ -109,7 +106,7 @@ add_messages(struct repl_source *f, const struct record *m, size_t n)
 	 * every message if a requested pattern matches the topic. The remote
 	 * region drops any duplicates, and soon requests the topic by name. */
 	if (sent == NULL && !patterns_match(&f->patterns, item.topic))
-		return (0);
+		return;
 	for (size_t i = 0; i < n; i++) {
 		if ((sent != NULL && m[i].id <= *sent) ||
 		    bk_hub_has_recipient(m[i].body) ||
@@ -120,12 +117,10 @@ add_messages(struct repl_source *f, const struct record *m, size_t n)
 			*sent = m[i].id;
 		f->remote->sent++;
 		item.message = m[i].body;
-		if (region_item_put(&item, &f->items) == -1)
-			return (-1);
+		region_item_put(&item, &f->items);
 		if (bk_buf_len(&f->items) >= FRAME)
 			flush_items(f, false);
 	}
-	return (0);
 }
 
 static enum bk_status
@@ -142,8 +137,8 @@ scan_entry(struct repl_source *f, const struct log_entry *entry)
 		 * malformed record. */
 		if ((n = entry_next_messages(&reader, m, RUN_MAX)) == 0)
 			status = entry_next(&reader, m);
-		else if (add_messages(f, m, n) == -1)
-			return (BK_ENOMEM);
+		else
+			add_messages(f, m, n);
 	}
 	f->at = entry->pos;
 	return (status == BK_ENOENTRY ? BK_OK : status);
@@ -275,7 +270,7 @@ repl_sources_stored(struct replication *rp, struct bk_shard_position before,
 			entry_unpack(&plain.payload, &copy);
 		if (scan_entry(f, &plain) != BK_OK)
 			repl_source_end(f, BK_HUB_DOWN,
-			    "the hub is out of memory");
+			    "the hub cannot read the shard's log");
 		else if (bk_buf_len(&f->items) > 0 || f->owes_position)
 			flush_items(f, true);
 	}

@@ -62,7 +62,7 @@ replay_state(void *arg, const struct record *r)
 	return (status);
 }
 
-static int
+static bool
 replay_message(void *arg, const struct record *r, struct bk_shard_position pos)
 {
 	struct replication *rp = arg;
@@ -71,13 +71,13 @@ replay_message(void *arg, const struct record *r, struct bk_shard_position pos)
 
 	if (f == NULL) {
 		repl_retention_replayed(rp, pos, r);
-		return (0);
+		return (false);
 	}
 	if (bk_hub_message_decode(r->body, &m) == BK_OK &&
 	    f->newest_ms < m.time_ms)
 		f->newest_ms = m.time_ms;
 	region_record(f, r->topic, r->number);
-	return (1);
+	return (true);
 }
 
 static void
@@ -113,13 +113,12 @@ reserves_producer(void *arg, uint64_t producer)
 	return (regions_by_producer(&rp->regions, producer) != NULL);
 }
 
-static int
+static void
 put_vector(void *arg, uint32_t topic, struct bk_buf *out)
 {
 	const struct replication *rp = arg;
 
 	regions_vector(&rp->regions, topic, out);
-	return (0);
 }
 
 static void

@@ -40,8 +40,7 @@ struct early_delay {
 int delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
     const struct bk_hub_message *m);
 /* Apply a REC_CANCEL, and set *n to the number of messages that it ends. */
-enum bk_status delay_log_cancel(struct shard *s, const struct record *r,
-    uint64_t *n);
+void delay_log_cancel(struct shard *s, const struct record *r, uint64_t *n);
 /* Replay a REC_DELAY that precedes or follows the snapshot. */
 void delay_log_replay_early(struct shard *s, const struct record *r,
     struct bk_shard_position pos);

@@ -51,10 +51,8 @@ struct shard_observer {
 
 	/* Apply a record of replication state during a replay of the log. */
 	enum bk_status (*replay_state)(void *arg, const struct record *r);
-	/* Called for each replayed REC_MSG. Return 1 if the message came from a
-	 * remote region, 0 if it was published locally, or -1 when out of
-	 * memory. */
-	int (*replay_message)(void *arg, const struct record *r,
+	/* Called for each replayed REC_MSG. Return whether the message came from a remote region. */
+	bool (*replay_message)(void *arg, const struct record *r,
 	    struct bk_shard_position pos);
 	/* The replay skipped a log entry, which may have held messages that
 	 * were published in this region. */
@@ -75,7 +73,7 @@ struct shard_observer {
 	/* Append the vector clock for a topic's next message to `out`: the
 	 * newest message id received from each remote region. Return 0, or -1
 	 * when out of memory. */
-	int (*put_vector)(void *arg, uint32_t topic, struct bk_buf *out);
+	void (*put_vector)(void *arg, uint32_t topic, struct bk_buf *out);
 	/* A topic gained its first local subscriber (`wanted` is true) or lost
 	 * its last one. */
 	void (*interest_changed)(void *arg, uint32_t topic, bool wanted);
@@ -127,18 +125,15 @@ int64_t shard_clock_set_ms(const struct shard *s);
 bool shard_is_waking(const struct shard *s);
 /* Return the age of a date that any owner of the shard gave; see age_clock.h. */
 struct bk_age shard_age(const struct shard *s, int64_t date_ms);
-/* Append a record to the log and return its sequence number (ticket). When out
- * of memory, return 0 and fail the shard, because the state in memory would no
- * longer match the log. */
+/* Append a record to the log and return its sequence number (ticket). */
 uint64_t shard_put(struct shard *s, const struct record *r);
-/* Return a topic's number and mark the topic as used. Create it if needed.
- * Return TOPIC_NONE when out of memory. */
+/* Return a topic's number and mark the topic as used. Create it if needed. Return
+ * TOPIC_NONE if the shard has reached a limit. */
 uint32_t shard_topic(struct shard *s, struct bk_bytes name);
-/* Append a message to the log, with its topic's next message id. The caller
- * sets the topic, producer, number and time (see shard_clock_ms()) in `r`, and
- * the content in `m`. This function stores the new message id in r->id and
- * m->id. Return 0, or -1 when out of memory. */
-int shard_put_message(struct shard *s, struct record *r,
+/* Append a message to the log, with its topic's next message id. The caller sets the topic,
+ * producer, number and time (see shard_clock_ms()) in `r`, and the content in `m`. This
+ * function stores the new message id in r->id and m->id. */
+void shard_put_message(struct shard *s, struct record *r,
     struct bk_hub_message *m);
 /* Stop serving the shard because of an error. Clients and the caller of
  * shard_open() are notified later, from the event loop. */

@@ -269,7 +269,7 @@ on_searched(void *arg, enum bk_status status)
 		on_replayed(s, status);
 }
 
-static bool
+static void
 create_parts(struct shard *s)
 {
 	static const struct log_events events = {on_stored, shard_drained,
@@ -291,19 +291,13 @@ create_parts(struct shard *s)
 	s->index = index_new(s->topics, s->log);
 	s->deliver = deliver_new(s->hub, s->topics, s->log, s->index,
 	    &deliver_events, s);
-	if (s->deliver == NULL)
-		return (false);
 	s->cleanup.reclaim = reclaim_new(&s->hub->runtime->client, s->claim,
 	    s->log, s->index, watermark_needed, s);
 	reclaim_keep_delays(s->cleanup.reclaim, &s->delays);
 	s->observer_arg = s->observer->create(s,
 	    (struct shard_parts){s->hub, s->claim, s->log, s->topics,
 		&s->marks});
-	if (s->observer_arg != NULL) {
-		replay_begin(s);
-		return (true);
-	}
-	return (false);
+	replay_begin(s);
 }
 
 struct shard *
@@ -321,11 +315,7 @@ shard_open(struct hub *hub, struct claim *claim,
 	s->observer = hub->observer;
 	LIST_INIT(&s->deferred);
 	shard_start_clock(s);
-	if (!create_parts(s)) {
-		s->claim = NULL;
-		shard_free(s);
-		return (NULL);
-	}
+	create_parts(s);
 	log_replay(s->log, replay_entry, on_replayed, s);
 	return (s);
 }

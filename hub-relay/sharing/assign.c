@@ -10,6 +10,7 @@
 #include "base/xalloc.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <stdlib.h>
 
 #define TURN_MAX 64 /* most jobs that a worker takes from one queue in a row */
@@ -72,7 +73,7 @@ send_job(struct queue *q, struct job *j, struct bk_bytes body, struct worker *w)
 	if (encoded == 0)
 		client_flush_messages(w->client, start);
 	else
-		client_end(w->client, "out of memory");
+		client_end(w->client, strerror(errno));
 }
 
 void

@@ -101,11 +101,8 @@ set_timer(struct queue *q, int64_t delay_ms)
 	struct bk_env *env = q->source.hub->runtime->env;
 
 	if (q->timer == NULL)
-		q->timer = env->ops->timer_new(env, on_timer, q);
-	if (q->timer == NULL)
-		client_end(q->pool->client, "out of memory");
-	else
-		env->ops->timer_set(q->timer, delay_ms * BK_MS);
+		q->timer = xnonnull(env->ops->timer_new(env, on_timer, q));
+	env->ops->timer_set(q->timer, delay_ms * BK_MS);
 }
 
 static void

@@ -82,8 +82,8 @@ pool_register(struct pool *p)
 	}
 }
 
-/* Return the pool with the members of `base`, which may be NULL, and with or
- * without `c`. The result must have a member. Return NULL when out of memory. */
+/* Return the pool with the members of `base`, which may be NULL, and with or without `c`.
+ * The result must have a member. */
 static struct pool *
 pool_derive(const struct pool *base, struct client *c, bool with)
 {
@@ -123,7 +123,7 @@ pool_with(struct client *c, uint32_t id, const struct attachment *a)
 	if (w->id == 0)
 		w->id = id != 0 ? id : (uint32_t)((uintptr_t)c >> 4) | 1;
 	p = pool_derive(a != NULL ? pool_of(a) : NULL, c, true);
-	return (p != NULL ? p->client : NULL);
+	return (p->client);
 }
 
 static void
@@ -142,8 +142,10 @@ worker_join(struct client *c, struct attachment *a, struct client *pool,
 {
 	struct job_list *l = attachment_jobs(a);
 
-	if (l != NULL && queue_open(a, l) != NULL)
+	if (l != NULL) {
+		(void)queue_open(a, l);
 		queue_reclaim(l->queue, worker_of(c), held, kept);
+	}
 	move_attachment(a, (struct pool *)client_group(pool));
 }
 
@@ -176,10 +178,7 @@ worker_leave(struct client *c, struct attachment *a)
 		queue_release(l->queue, worker_of(c), DEPARTURE_ORDERLY);
 	if (p->group.n == 1)
 		return (true);
-	if ((p = pool_derive(p, c, false)) == NULL) {
-		client_end(c, "out of memory");
-		return (false);
-	}
+	p = pool_derive(p, c, false);
 	move_attachment(a, p);
 	resume_members(p);
 	return (false);
@@ -247,9 +246,7 @@ worker_set_order(struct client *c, struct bk_env *env, struct bk_bytes order)
 
 	if (!bk_hub_order_is_valid(order))
 		client_end(c, "malformed order of topics");
-	else if ((w = worker_open(c)) == NULL)
-		client_end(c, "out of memory");
-	else if (w->priority == NULL)
+	else if ((w = worker_open(c)) != NULL && w->priority == NULL)
 		w->priority = priority_new(env, order, on_priority_timer, c);
 }
 

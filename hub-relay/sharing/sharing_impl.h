@@ -255,8 +255,7 @@ void queue_free_fetch(struct queue *q);
 
 extern const struct job_queue_ops queue_ops;
 
-/* Return the queue of an attachment with the job list `l`, and create it if
- * needed. Return NULL when out of memory. */
+/* Return the queue of an attachment with the job list `l`, and create it if needed. */
 struct queue *queue_open(struct attachment *a, struct job_list *l);
 void queue_move(struct queue *q, struct pool *to);
 /* Why jobs are taken from a worker. */

@@ -10,7 +10,7 @@ struct job_record_head {
 	uint64_t frontier; /* 0 if a later record completes this one */
 };
 
-/* The put functions append to `out`, and return 0. */
+/* The put functions append to `out`. */
 void job_record_put_head(const struct job_record_head *head,
     struct bk_buf *out);
 void job_record_put(const struct job *j, int64_t now_ms, struct bk_buf *out);

@@ -280,8 +280,7 @@ resize(struct producers *p, uint32_t cap)
 	fit_buckets(p);
 }
 
-/* Add a producer. The caller must initialize its map of sequence numbers to
- * message ids. Return NULL when out of memory. */
+/* Add a producer. The caller must initialize its map of sequence numbers to message ids. */
 static struct producer *
 add(struct producers *p, uint32_t topic, uint64_t producer, uint32_t seen_s)
 {
@@ -321,15 +320,14 @@ producers_all_new(const struct producers *p, uint32_t topic, uint64_t producer,
 	return (i == NONE || number > seq_map_last(&p->items[i].numbers));
 }
 
-int
+void
 producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms)
 {
-	return (
-	    producers_record_run(p, topic, producer, number, id, 1, now_ms));
+	producers_record_run(p, topic, producer, number, id, 1, now_ms);
 }
 
-int
+void
 producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, uint32_t count, int64_t now_ms)
 {
@@ -344,8 +342,7 @@ producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
 			remove_at(p, i);
 	}
 	if ((i = find(p, topic, producer)) == NONE) {
-		if ((q = add(p, topic, producer, now_s)) == NULL)
-			return (-1);
+		q = add(p, topic, producer, now_s);
 		seq_map_init(&q->numbers, number, id, count);
 	} else {
 		q = &p->items[i];
@@ -354,7 +351,6 @@ producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
 	}
 	q->seen_s = now_s;
 	set_overdue(p, q, false);
-	return (0);
 }
 
 static int64_t
@@ -513,7 +509,6 @@ producers_load(struct producers *p, uint32_t topic, uint64_t producer,
 	struct bk_cursor c;
 	enum bk_status status;
 	uint32_t seen_s;
-	bool is_known;
 
 	bk_cursor_init(&c, body.data, body.len);
 	seen_s = bk_cursor_u32(&c);
@@ -521,11 +516,11 @@ producers_load(struct producers *p, uint32_t topic, uint64_t producer,
 		return (status);
 	if (bk_hub_is_unique(numbers.first))
 		p = p->unique;
-	is_known = find(p, topic, producer) != NONE;
-	if (is_known || (q = add(p, topic, producer, seen_s)) == NULL) {
+	if (find(p, topic, producer) != NONE) {
 		seq_map_fini(&numbers);
-		return (is_known ? BK_EBADMETA : BK_ENOMEM);
+		return (BK_EBADMETA);
 	}
+	q = add(p, topic, producer, seen_s);
 	q->numbers = numbers;
 	return (BK_OK);
 }

@@ -57,18 +57,18 @@ bool producers_any_unique(const struct producers *p, uint32_t topic,
     struct retention_clock clock);
 /* Return how many unique ids have been evicted before their 10 minutes ended. */
 uint64_t producers_forgotten(const struct producers *p);
-/* Record the id of a stored message. Return 0, or -1 when out of memory. */
-int producers_record(struct producers *p, uint32_t topic, uint64_t producer,
+/* Record the id of a stored message. */
+void producers_record(struct producers *p, uint32_t topic, uint64_t producer,
     uint64_t number, uint64_t id, int64_t now_ms);
 /* Return true if `number` is higher than every sequence number that was stored
  * for this producer and topic. */
 bool producers_all_new(const struct producers *p, uint32_t topic,
     uint64_t producer, uint64_t number);
-/* Record the ids of `count` stored messages that have consecutive sequence
- * numbers and ids. Return 0, or -1 when out of memory. If `count` is above 1,
- * producers_all_new() must be true for `number`. */
-int producers_record_run(struct producers *p, uint32_t topic, uint64_t producer,
-    uint64_t number, uint64_t id, uint32_t count, int64_t now_ms);
+/* Record the ids of `count` stored messages that have consecutive sequence numbers and ids.
+ * If `count` is above 1, producers_all_new() must be true for `number`. */
+void producers_record_run(struct producers *p, uint32_t topic,
+    uint64_t producer, uint64_t number, uint64_t id, uint32_t count,
+    int64_t now_ms);
 /* Return true if any producer has published to the topic recently enough that
  * its deduplication state has not expired. Without `with_waiting`, only the last 10
  * minutes count. */

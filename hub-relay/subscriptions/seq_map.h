@@ -41,7 +41,7 @@ void seq_map_add(struct seq_map *n, uint64_t number, uint64_t id,
  * range is too old if it contains none of the newest DEDUP_WINDOW numbers. */
 void seq_map_trim(struct seq_map *n);
 
-/* seq_map_put() appends the encoded map to `out` and returns 0. seq_map_get() decodes
+/* seq_map_put() appends the encoded map to `out` . seq_map_get() decodes
  * a map from all remaining bytes of `c`. It initializes `n` only if it returns BK_OK.
  */
 void seq_map_put(const struct seq_map *n, struct bk_buf *out);

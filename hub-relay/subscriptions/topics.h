@@ -108,9 +108,8 @@ size_t topics_count(const struct topics *t);
 uint32_t topics_next(const struct topics *t, uint32_t number);
 bool topics_has(const struct topics *t, uint32_t number);
 uint32_t topics_find(const struct topics *t, struct bk_bytes name);
-/* Add a topic with the lowest free topic number. Its first message will have
- * the id `last` + 1. Return the topic number, or TOPIC_NONE when out of
- * memory. */
+/* Add a topic with the lowest free topic number. Its first message will have the id `last`
+ * + 1. Return the topic number, or TOPIC_NONE if the table is full. */
 uint32_t topics_add(struct topics *t, struct bk_bytes name, uint64_t last);
 /* Like topics_add(), but with the number that a log record specifies. Return 0,
  * or -1 with errno set to ENOMEM, or to EINVAL if the number or name is in use
@@ -187,7 +186,7 @@ void topics_set_policy(struct topics *t, uint32_t number,
 struct bk_id_range topics_skipped(const struct topics *t, uint32_t number);
 /*
  * Record that a topic skipped a range of message ids because log entries were
- * lost. Return 0, or -1 when out of memory.
+ * lost.
  *
  * A topic has only one such range. A second call extends it, so the real
  * messages between the two losses count as skipped too. A limit on the number

@@ -27,9 +27,9 @@ enum list_result {
  * that. Otherwise the buffer stays unallocated. Return 0, or an exit status
  * after logging an error. */
 int topic_list_load(const struct options *o, struct bk_buf *names);
-/* Create the iterator. `names` is the result of topic_list_load(). If
- * topic_list_next() returns LIST_WAIT, ready() is called once more input
- * arrives. Return NULL if out of memory. */
+/* Create the iterator. `names` is the result of topic_list_load(). If topic_list_next()
+ * returns LIST_WAIT, ready() is called once more input arrives. Return NULL if the list
+ * cannot be read. */
 struct topic_list *topic_list_new(const struct options *o,
     const struct bk_buf *names, struct bk_loop *loop, void (*ready)(void *arg),
     void *arg);

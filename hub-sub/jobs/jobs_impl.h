@@ -50,7 +50,7 @@ struct jobs {
 /* queue.c allocates the jobs, and limits how many arrive. */
 
 void queue_init(struct jobs *all);
-/* Create a READY job with a copy of the message. Return NULL if out of memory. */
+/* Create a READY job with a copy of the message. */
 struct job *job_new(struct jobs *all, struct topic *t,
     const struct bk_hub_response *d);
 void job_free(struct bk_job_base *job);

@@ -80,10 +80,7 @@ job_new(struct jobs *all, struct topic *t, const struct bk_hub_response *d)
 		(uint32_t)delivery_count(d),
 	    .attachment = assignment_attachment(t),
 	    .size = size};
-	if (assignment_begin(t, m->id, j) == -1) {
-		free(j);
-		return (NULL);
-	}
+	assignment_begin(t, m->id, j);
 	topic_ref(t, 1);
 	bk_job_add(&all->machine, &j->base, topic_name(t), d, m, j->content);
 	return (j);

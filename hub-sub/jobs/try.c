@@ -21,7 +21,7 @@ try_start(struct job *j)
 	    .message = &j->base.message,
 	    .delivery = d.delivery};
 	struct bk_buf text = {0};
-	int error = ENOMEM;
+	int error;
 
 	j->started = bk_clock_now();
 	if (j->all->reader != NULL) {

@@ -280,8 +280,8 @@ static void
 read_some(struct ack_fd *a)
 {
 	size_t capacity;
-	uint8_t *to = bk_splitter_reserve(a->splitter, &capacity);
-	ssize_t n = to == NULL ? -1 : read(a->fd, to, capacity);
+	uint8_t *to = xnonnull(bk_splitter_reserve(a->splitter, &capacity));
+	ssize_t n = read(a->fd, to, capacity);
 
 	if (n == -1 && (errno == EINTR || errno == EAGAIN))
 		return;

@@ -1,6 +1,8 @@
 /* fine_timer.c - watches a timerfd in the event loop. */
 #include "hub-sub/print/fine_timer.h"
 
+#include "base/xalloc.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <sys/timerfd.h>
@@ -26,10 +28,8 @@ on_expired(void *arg, int fd, int)
 struct fine_timer *
 fine_timer_new(struct bk_loop *loop, bk_timer_cb *cb, void *arg)
 {
-	struct fine_timer *t = malloc(sizeof(*t));
+	struct fine_timer *t = xmalloc(sizeof(*t));
 
-	if (t == NULL)
-		return (NULL);
 	*t = (struct fine_timer){.cb = cb, .arg = arg};
 	t->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
 	if (t->fd != -1)

@@ -100,25 +100,23 @@ put_members(void *arg, struct bk_buf *out)
 	int64_t first_id = (int64_t)bk_hub_header_first_id(m->header, 0);
 
 	xcheck(bk_json_name(out, "topic", topic_name(p->topic)));
-	if (bk_json_number(out, "id", (int64_t)m->id) == -1 ||
-	    (first_id != 0 && bk_json_number(out, "first_id", first_id) == -1))
-		return (-1);
+	xcheck(bk_json_number(out, "id", (int64_t)m->id));
+	if (first_id != 0)
+		xcheck(bk_json_number(out, "first_id", first_id));
 	xcheck(bk_json_name(out, "region", m->region));
-	if (bk_json_time(out, m->time_ms) == -1)
-		return (-1);
+	xcheck(bk_json_time(out, m->time_ms));
 	if (p->o->ack == ACK_FD) {
 		put_ack(p->topic, m->id, out);
 		make_key(p);
 		xcheck(bk_json_name(out, "job_key", bk_buf_content(&p->key)));
 	}
 	xcheck(bk_headers_put_members(m->header, out));
-	if (bk_json_number(out, "delivery",
-		(int64_t)delivery_count(p->delivery)) == -1)
-		return (-1);
-	if (p->o->task == TASK_PEEK && p->delivery->tries > 0 &&
-	    bk_json_number(out, "tries", p->delivery->tries) == -1)
-		return (-1);
-	return (bk_json_number(out, "size", (int64_t)m->body.len));
+	xcheck(bk_json_number(out, "delivery",
+	    (int64_t)delivery_count(p->delivery)));
+	if (p->o->task == TASK_PEEK && p->delivery->tries > 0)
+		xcheck(bk_json_number(out, "tries", p->delivery->tries));
+	xcheck(bk_json_number(out, "size", (int64_t)m->body.len));
+	return (0);
 }
 
 /* Print a message by a format string or as JSON. */

@@ -6,6 +6,8 @@
  */
 #include "hub-sub/print/read_watch.h"
 
+#include "base/xalloc.h"
+
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -56,10 +58,8 @@ struct read_watch *
 read_watch_new(struct bk_loop *loop, int pipe, bk_timer_cb *cb, void *arg)
 {
 	const struct f_owner_ex thread = {F_OWNER_TID, gettid()};
-	struct read_watch *w = malloc(sizeof(*w));
+	struct read_watch *w = xmalloc(sizeof(*w));
 
-	if (w == NULL)
-		return (NULL);
 	*w = (struct read_watch){.pipe = pipe, .cb = cb, .arg = arg};
 	w->signals = open_signals();
 	if (w->signals != -1)

@@ -349,8 +349,8 @@ spawn(char *const *command, const struct command_input *e, int reply,
 	    .reply_number = reply_number(reply),
 	    .reaper = reaper};
 	struct bk_buf texts = {0};
-	pid_t pid = -1;
-	int error = ENOMEM;
+	pid_t pid;
+	int error;
 
 	if (find_program(command[0], l.path) == -1 ||
 	    (l.input = make_input(e->text)) == -1)

@@ -44,9 +44,7 @@ send_pattern(const struct steering *s, struct bk_bytes pattern,
 	    .prefs.pause_ms = s->o->prefs.pause_ms};
 	struct bk_hub_match *match =
 	    xnonnull(bk_hub_match_new(s->hubs->hub, &p, &events, out));
-	enum bk_status status = BK_ENOMEM;
-
-	status =
+	enum bk_status status =
 	    bk_event_wait(bk_loop_env(s->hubs->loop), &out->ended, BK_FOREVER);
 	bk_hub_match_free(match);
 	return (status);

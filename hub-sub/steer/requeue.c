@@ -78,9 +78,8 @@ send_job(struct bk_hub_jobs_call *c, const struct bk_hub_message *m,
 	if (keyring != NULL) {
 		xbuf_put(&body, m->body.data, m->body.len);
 		c->query.body = bk_buf_content(&body);
-		ok = ok &&
-		    bk_hub_encrypt(keyring, c->topic, c->query.header,
-			&c->query.body) == 0;
+		ok = bk_hub_encrypt(keyring, c->topic, c->query.header,
+			 &c->query.body) == 0;
 	}
 	if (ok)
 		status = bk_hub_jobs_send(c, BK_HUB_REQ_REQUEUE);

@@ -50,14 +50,12 @@ reserve_one(struct ack_tracker *m)
 	return (more);
 }
 
-int
+void
 ack_tracker_add(struct ack_tracker **m, uint64_t id, void *owner)
 {
 	struct ack_tracker *grown = reserve_one(*m);
 	size_t at;
 
-	if (grown == NULL)
-		return (-1);
 	assert(grown->first <= grown->end && grown->end < grown->cap);
 	*m = grown;
 	/* Find the sorted position of `id`. It is normally the end, but a
@@ -72,7 +70,6 @@ ack_tracker_add(struct ack_tracker **m, uint64_t id, void *owner)
 	grown->row[at] = (struct tracked_id){id, owner, false};
 	if (id > grown->highest)
 		grown->highest = id;
-	return (0);
 }
 
 static int

@@ -13,9 +13,8 @@
 
 struct ack_tracker; /* a NULL pointer is an empty tracker */
 
-/* Start tracking a message that is not finished yet. Return 0, or -1 if out of
- * memory. */
-int ack_tracker_add(struct ack_tracker **m, uint64_t id, void *owner);
+/* Start tracking a message that is not finished yet. */
+void ack_tracker_add(struct ack_tracker **m, uint64_t id, void *owner);
 /* Return where the owner of an unfinished message is stored, or NULL if the message
  * is not tracked. */
 void **ack_tracker_owner(struct ack_tracker *m, uint64_t id);

@@ -58,10 +58,10 @@ topic_acknowledge(struct topic *t, uint64_t id, size_t n)
 		drain_hurry(t->session->drain);
 }
 
-int
+void
 assignment_begin(struct topic *t, uint64_t id, void *owner)
 {
-	return (ack_tracker_add(&t->tracker, id, owner));
+	ack_tracker_add(&t->tracker, id, owner);
 }
 
 void *

@@ -8,8 +8,8 @@
 #include "client/worker/job.h"
 #include "hub-sub/subscribe/topic.h"
 
-/* Start tracking a message on behalf of `owner`. Return 0, or -1 if out of memory. */
-int assignment_begin(struct topic *t, uint64_t id, void *owner);
+/* Start tracking a message on behalf of `owner`. */
+void assignment_begin(struct topic *t, uint64_t id, void *owner);
 /* Return the owner of a message, or NULL if it has none. */
 void *assignment_owner(const struct topic *t, uint64_t id);
 /* Report an outcome to the hub at the end of this loop iteration. */

@@ -146,8 +146,7 @@ receive_skipped(void *arg, uint64_t received, uint64_t last)
 	}
 }
 
-/* Wake the jobs of the list `ids`, and those up to `position`. Without memory, a job
- * merely waits or runs as if the operator's command had come too late. */
+/* Wake the jobs of the list `ids`, and those up to `position`. */
 static void
 steer(struct topic *t, bool is_skipped, struct bk_bytes ids, uint64_t position)
 {

@@ -252,8 +252,7 @@ void receive_reattached(void *arg, struct bk_bytes skipped);
 
 /* worker.c has the flow control and acknowledgements of --shared. */
 
-/* Create the state for consuming a shared subscription (--shared). Set
- * s->worker and return 0, or return -1 with errno. */
+/* Create the state for consuming a shared subscription (--shared). Set s->worker. */
 void worker_start(struct session *s);
 /* Free a worker. `w` may be NULL. */
 void worker_free(struct worker *w);

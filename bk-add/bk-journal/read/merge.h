@@ -30,7 +30,7 @@ struct merge {
 
 /* Prepare to read the boot of `last` up to that entry. If `from` is in the same boot,
  * start at the first entry that has its time, or after `reached`, the end of the last
- * complete merge, if that entry is stored or omitted. Return false after a failure. */
+ * complete merge, if that entry is stored or omitted. */
 void merge_start(struct merge *m, const struct stamp *from,
     const struct stamp *reached, const struct stamp *last);
 /* Find the next entry that passes the filter. It is the next line of *source, which the

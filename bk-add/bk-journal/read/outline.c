@@ -24,7 +24,6 @@
 struct listing {
 	struct outline *o;
 	size_t lines, machines;
-	bool failed;
 };
 
 static bool
@@ -48,7 +47,7 @@ on_header(void *arg, struct bk_bytes line)
 	}
 
 	(*f)->is_listed = true;
-	return (!l->failed);
+	return (true);
 }
 
 static bool
@@ -189,8 +188,6 @@ list_files(struct outline *o, struct journalctl *c)
 	    (const char *[]){"--header", NULL}, on_header, &l);
 	note_vanished(o);
 	sweep(o);
-	if (l.failed)
-		return (journalctl_out_of_memory(c));
 	if (status == BK_OK && c->has_failed && !outline_has_rotated(o)) {
 		(void)journalctl_report(c);
 		return (BK_ESYS);
@@ -284,7 +281,7 @@ examine_files(struct outline *o, bool all)
 	return (error);
 }
 
-static int
+static void
 collect_boots(struct outline *o)
 {
 	o->nboots = 0;
@@ -302,7 +299,6 @@ collect_boots(struct outline *o)
 		o->nboots += b == o->nboots;
 		o->boots[b] = *last;
 	}
-	return (0);
 }
 
 /* Check once that journalctl prints a single file. A script in its place may not. */
@@ -371,8 +367,10 @@ outline_has_changed(struct outline *o)
 void
 outline_extend(struct outline *o)
 {
-	o->is_stale = o->is_stale || collect_boots(o) != 0 ||
-	    examine_files(o, false) != 0 || outline_has_rotated(o);
+	if (o->is_stale)
+		return;
+	collect_boots(o);
+	o->is_stale = examine_files(o, false) != 0 || outline_has_rotated(o);
 }
 
 void

@@ -16,10 +16,7 @@ content_new(const char *path, const struct file_info *info)
 	struct content *c = xmalloc(sizeof(*c));
 
 	*c = (struct content){.path = xstrdup(path), .info = *info, .fd = -1};
-	if (c->path != NULL)
-		return (c);
-	free(c);
-	return (NULL);
+	return (c);
 }
 
 void

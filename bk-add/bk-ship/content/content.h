@@ -31,7 +31,7 @@ struct content {
 	int64_t searched_mtime, next_search;
 };
 
-/* Describe a file without opening it. Return NULL if out of memory. */
+/* Describe a file without opening it. */
 struct content *content_new(const char *path, const struct file_info *info);
 void content_free(struct content *c);
 /* Open the file unless it is open. Return 0, or -1 with errno, which is ESTALE

@@ -87,7 +87,6 @@ content_use_decoder(struct content *c)
 		/* Spare the latest decoder, whose file may be compared with this one. */
 		trim_decoders(1);
 		c->decoder = d = xcalloc(1, sizeof(*d));
-		content_require_memory(c, d != NULL);
 		d->owner = c;
 		d->at_boundary = true;
 	}

@@ -145,14 +145,14 @@ origin_set(struct bk_ledger_meta *m, const struct origin *o)
 	uint64_t v[FIELDS] = {0, o->owner, o->is_created ? 1 : o->settings,
 	    o->place, o->moves};
 	struct bk_buf text = {0};
-	int failed = 0;
+	int failed;
 
 	memcpy(v + FIXED_FIELDS, o->directories, sizeof(o->directories));
 	for (size_t i = 0; i < FIELDS; i++)
 		xbuf_printf(&text, "%" PRIx64 " ", v[i]);
-	if ((failed |= bk_buf_printf(&text, "%s", o->path)) == 0)
-		failed = bk_ledger_meta_set_custom(m, ORIGIN_KEY,
-		    bk_buf_head(&text), bk_buf_len(&text));
+	xbuf_printf(&text, "%s", o->path);
+	failed = bk_ledger_meta_set_custom(m, ORIGIN_KEY, bk_buf_head(&text),
+	    bk_buf_len(&text));
 	bk_buf_fini(&text);
 	return (failed == 0 ? BK_OK : BK_ENOMEM);
 }

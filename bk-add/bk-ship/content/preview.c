@@ -39,8 +39,8 @@ split_file(const struct bk_framing_spec *spec, struct content *file,
 	if (rules_have_any())
 		bk_splitter_await_parts(splitter);
 	while (n > 0 && !bk_local_zone_is_missing()) {
-		to = bk_splitter_reserve(splitter, &space);
-		n = to != NULL ? content_read(file, to, space, offset) : -1;
+		to = xnonnull(bk_splitter_reserve(splitter, &space));
+		n = content_read(file, to, space, offset);
 		error = errno;
 		if (n > 0) {
 			size_t len = (size_t)n;
@@ -116,14 +116,15 @@ static int
 print_file(const struct bk_framing_spec *spec, const char *path)
 {
 	struct printer printer = {.spec = spec};
-	struct content *file = NULL;
+	struct content *file;
 	struct file_info info;
 	ssize_t rest;
 	int status = 0;
 
-	if (fs_stat(path, FS_FILE, &info) == -1 ||
-	    (file = content_new(path, &info)) == NULL ||
-	    content_open(file) == -1)
+	if (fs_stat(path, FS_FILE, &info) == -1)
+		return (fail(path, EX_NOINPUT));
+	file = content_new(path, &info);
+	if (content_open(file) == -1)
 		status = fail(path, EX_NOINPUT);
 	else if ((rest = split_file(spec, file, 0, !content_is_compressed(file),
 		      print_entry, &printer)) == -1)

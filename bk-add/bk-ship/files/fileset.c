@@ -87,8 +87,6 @@ open_file(struct file *f)
 		f->shipper = shipper_new(set->all,
 		    set->pattern != NULL ? &set->group : NULL, f->path, f->log,
 		    on_shipper_changed, f);
-	if (f->shipper == NULL)
-		return;
 	if (f->only_finishes)
 		shipper_only_finish(f->shipper);
 	follow_observe(shipper_reader(f->shipper), on_refreshed, f);
@@ -324,10 +322,6 @@ start(struct file *f)
 
 	file_enlist(f, NULL);
 	open_file(f);
-	if (f->shipper == NULL) {
-		finish(f, bk_runtime_fail(BK_ENOMEM, "%s", f->path));
-		return;
-	}
 	fileset_note_log(set, f->log);
 	f->state = ACTIVE;
 	f->starting = true;
@@ -577,16 +571,14 @@ fileset_new(struct shipping *all)
 	if (all->o->ship->match != NULL) {
 		all->pattern = set->pattern =
 		    pattern_new(all->watch, all->o, scan, on_missed, set);
-		if (set->pattern != NULL) {
-			scan(set);
-			if (set->numbers == 0 && all->o->follow &&
-			    has_one_pattern(set))
-				bk_log(BK_LOG_WARNING,
-				    "%s: no file matches this pattern yet; "
-				    "waiting for one",
-				    all->o->source);
-			return (set);
-		}
+
+		scan(set);
+		if (set->numbers == 0 && all->o->follow && has_one_pattern(set))
+			bk_log(BK_LOG_WARNING,
+			    "%s: no file matches this pattern yet; "
+			    "waiting for one",
+			    all->o->source);
+		return (set);
 	} else if ((f = file_add(set, all->o->source)) != NULL) {
 		f->state = DUE;
 		file_enlist(f, &set->due);

@@ -28,7 +28,8 @@ void fileset_note_run(struct fileset *set, int64_t time);
 void fileset_walk_logs(struct fileset *set,
     void (*each)(void *arg, const char *name, bool is_used), void *arg);
 /* Return a glob(7) pattern, from malloc(), for the logs of `s` whose names were not
- * shortened. If `s` is NULL, cover all selections. Return NULL if out of memory. */
+ * shortened. If `s` is NULL, cover all selections. Return NULL if the format yields no
+ * valid name. */
 char *fileset_log_glob(const struct fileset *set, const struct selection *s);
 /* Record that the log `name` stores the file with this origin, or the one that holds `g`
  * unless that is NULL. */

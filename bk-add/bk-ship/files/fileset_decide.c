@@ -474,7 +474,7 @@ why_unsupported(const struct file *f)
 	struct content *c = content_new(f->path, &f->info);
 	const char *why = NULL;
 
-	if (c != NULL && content_open(c) == 0) {
+	if (content_open(c) == 0) {
 		if (c->encoding == ENCODING_UNSUPPORTED)
 			why =
 			    "it is compressed in a format other than gzip, zstd, xz or bzip2";

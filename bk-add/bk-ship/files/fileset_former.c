@@ -46,9 +46,9 @@ has_content(const struct former *former, const struct progress *g,
 
 	if (g->head.len == 0 || progress_is_blind(g) ||
 	    fs_stat(path, FS_FILE, &info) != 0 ||
-	    info.mtime < g->mtime - g->mtime % BK_SECOND ||
-	    (c = content_new(path, &info)) == NULL)
+	    info.mtime < g->mtime - g->mtime % BK_SECOND)
 		return (false);
+	c = content_new(path, &info);
 	result = mark_matches(&g->head, c, key) &&
 	    mark_matches(&g->seen, c, key) && mark_matches(&g->last, c, key);
 	content_free(c);

@@ -28,7 +28,6 @@ struct survey {
 	const struct selection *only;
 	bool includes_used; /* True to examine the logs of present files too. */
 	bool has_survivor;  /* True if a log of the pattern will remain. */
-	bool failed;
 	char *glob, *shortened_glob;
 	/* The last directory that was searched, or NULL. */
 	struct directory *listed;
@@ -257,8 +256,7 @@ visit_log(void *arg, size_t i)
 static enum bk_status
 visit_all(struct survey *s, enum bk_status (*visit)(void *arg, size_t i))
 {
-	enum bk_status status = s->failed ?
-	    BK_ENOMEM :
+	enum bk_status status =
 	    bk_fiber_each(s->all->s->env, s->n, WIDTH, visit, s);
 
 	while (s->n > 0)
@@ -275,7 +273,7 @@ run_survey(struct survey *s)
 	s->glob = fileset_log_glob(s->set, s->only);
 	s->shortened_glob = log_name_glob(s->all->o->name_format,
 	    "*-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]????????????");
-	if (!(s->failed = s->glob == NULL || s->shortened_glob == NULL))
+	if (s->glob != NULL && s->shortened_glob != NULL)
 		fileset_walk_logs(s->set, add_log, s);
 	status = visit_all(s, visit_log);
 	if (s->listed != NULL)

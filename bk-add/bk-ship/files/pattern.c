@@ -284,7 +284,6 @@ watch_directories(struct pattern *p)
 		    strpbrk(p->components[depth], "*?[") == NULL)
 			check_access(p, p->components[depth]);
 	watch_unsubscribe(p->watch, &p->watcher);
-	/* Without a subscription, polling still finds the files. */
 	watch_subscribe(p->watch, &p->watcher, "", 0);
 	release(p, old.directories, old.ndirectories);
 }
@@ -308,8 +307,7 @@ on_match(void *arg, const char *path, int error)
 		    path);
 	else if (error != 0)
 		report_error(e->p, path,
-		    "cannot look for matching files in this directory",
-		    error != 0 ? error : ENOMEM);
+		    "cannot look for matching files in this directory", error);
 	else
 		paths_add(&e->paths, path);
 }
@@ -546,9 +544,10 @@ pattern_new(struct watch *w, const struct options *o,
     void (*changed)(void *arg), pattern_missed_cb *missed, void *arg)
 {
 	struct pattern *first = NULL, **last = &first, *p;
-	const struct selection *s = o->ship->match;
 
-	for (; s != NULL && (p = xmalloc(sizeof(*p))) != NULL; s = s->next) {
+	for (const struct selection *s = o->ship->match; s != NULL;
+	     s = s->next) {
+		p = xmalloc(sizeof(*p));
 		*p = (struct pattern){.o = o,
 		    .selection = s,
 		    .is_used = xcalloc(s->nnames + 1, sizeof(*p->is_used)),
@@ -560,17 +559,12 @@ pattern_new(struct watch *w, const struct options *o,
 		*last = p;
 		last = &p->next;
 		watch_add(w, &p->watcher);
-		if (p->is_used == NULL)
-			break;
 		parse(p, s->pattern);
 		/* The name of the directory may have escaped wildcards. */
 		if (s->directory != NULL)
 			p->nfixed = p->n - 1;
 	}
-	if (s == NULL)
-		return (first);
-	pattern_free(first);
-	return (NULL);
+	return (first);
 }
 
 void

@@ -12,10 +12,9 @@ typedef void pattern_found_cb(void *arg, const char *path,
 typedef void pattern_missed_cb(void *arg, char *path, bool was_renamed);
 typedef void pattern_unused_cb(void *arg, const char *operand, const char *why);
 
-/* Use o->ship->match and --exclude. Once the watch is started, changed(arg)
- * runs whenever another scan may have a different result. missed() runs if a
- * matching file was created, written, and deleted or renamed between two scans. Return NULL
- * if out of memory. */
+/* Use o->ship->match and --exclude. Once the watch is started, changed(arg) runs whenever
+ * another scan may have a different result. missed() runs if a matching file was created,
+ * written, and deleted or renamed between two scans. */
 struct pattern *pattern_new(struct watch *w, const struct options *o,
     void (*changed)(void *arg), pattern_missed_cb *missed, void *arg);
 void pattern_free(struct pattern *p);

@@ -114,8 +114,6 @@ close_inherited(const struct search *search, struct bk_ledger_meta *m)
 	return (bk_ledger_read(&s->tree, search->walk.at.ledger_id, BK_NO_WATCH,
 	    m, NULL));
 }
-
-/* Return true, which stops the search, if memory runs out. */
 static bool
 remember_position(void *arg, const char *key, const struct position *p)
 {
@@ -129,7 +127,7 @@ remember_position(void *arg, const char *key, const struct position *p)
 }
 
 /* Note what runs on single rotated files have stored since the file's position. */
-static enum bk_status
+static void
 remember_versions(struct search *search, const struct bk_ledger_meta *m)
 {
 	const struct resume *r = search->r;
@@ -138,10 +136,8 @@ remember_versions(struct search *search, const struct bk_ledger_meta *m)
 	    !r->single && source_may_continue(s, resume_found_position(search));
 
 	s->nversions = 0;
-	return (
-	    was_rotated && position_find(m, false, remember_position, search) ?
-		BK_ENOMEM :
-		BK_OK);
+	if (was_rotated)
+		(void)position_find(m, false, remember_position, search);
 }
 
 /* Look for the file's position in one ledger's metadata. */
@@ -162,7 +158,7 @@ find_position(struct search *search, const struct bk_ledger_meta *m)
 		(void)position_find(m, search->aliases_checked, try_alias,
 		    search);
 	if (search->status == BK_OK && !search->aliases_checked)
-		search->status = remember_versions(search, m);
+		remember_versions(search, m);
 	search->aliases_checked = true;
 	r->found_in_last = *r->found_key != '\0' && search->walk.is_last;
 	if (r->single)

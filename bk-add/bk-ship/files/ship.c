@@ -172,7 +172,6 @@ struct own_logs {
 	struct ship *p;
 	char **names;
 	size_t n;
-	bool failed;
 };
 
 static void
@@ -215,9 +214,8 @@ examine_logs(struct ship *p)
 	if (status == BK_OK && fileset_needs_first_run(p->files)) {
 		fileset_each_log(p->files, names.children, names.nchildren,
 		    add_own_log, &logs);
-		status = logs.failed ? BK_ENOMEM :
-				       bk_fiber_each(p->all.s->env, logs.n,
-					   WIDTH, note_creation, &logs);
+		status = bk_fiber_each(p->all.s->env, logs.n, WIDTH,
+		    note_creation, &logs);
 	}
 	while (logs.n > 0)
 		free(logs.names[--logs.n]);

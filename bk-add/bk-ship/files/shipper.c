@@ -271,7 +271,7 @@ on_ended(void *arg)
 	set_state(arg, SHIPPER_ENDED);
 }
 
-static bool
+static void
 start_storing(struct shipper *sh)
 {
 	static const struct tracker tracker = {.search = search,
@@ -299,7 +299,6 @@ start_storing(struct shipper *sh)
 		f->waiting.since = sh->all->waiting.since;
 	f->appender = appender_new(sh->all->s, &sh->o, f->feed, &f->waiting,
 	    &tracker, sh);
-	return (f->appender != NULL);
 }
 
 /* Complete a dry run, now that the reader is at the stored position. */
@@ -351,10 +350,9 @@ shipper_start(struct shipper *sh, bool may_fence,
 		    follow_seek(sh->follow, NULL, false) ?
 			search_older(sh, nullptr) :
 			BK_ESYS);
-	else if (sh->resume == NULL ||
-	    (sh->o.dry_run ?
-		    bk_fiber_start(s->env, &sh->dry_run, dry_run, sh) != BK_OK :
-		    !start_storing(sh)))
+	else if (!sh->o.dry_run)
+		start_storing(sh);
+	else if (bk_fiber_start(s->env, &sh->dry_run, dry_run, sh) != BK_OK)
 		fail(sh, BK_ENOMEM);
 }
 
@@ -415,15 +413,9 @@ shipper_new(struct shipping *all, struct source_group *group, const char *path,
 	sh->o.feed.input.framing.frees_buffer = all->o->ship->match != NULL;
 	sh->feeder.o = sh->feeder.waiting.o = &sh->o;
 	sh->follow = follow_new(all->watch, group, &sh->o);
-	if (sh->follow != NULL) {
-		sh->history =
-		    history_new(follow_source(sh->follow), is_excluded, all);
-		follow_set_history(sh->follow, sh->history);
-	}
-	if (sh->history != NULL)
-		return (sh);
-	shipper_free(sh);
-	return (NULL);
+	sh->history = history_new(follow_source(sh->follow), is_excluded, all);
+	follow_set_history(sh->follow, sh->history);
+	return (sh);
 }
 
 void

@@ -35,9 +35,9 @@ struct shipping {
 	size_t left_out;
 };
 
-/* Open the file `path` for the log `name`. Both strings must outlive the
- * shipper. `group` is NULL without a selection. changed(arg) runs after each change of
- * the shipper's state. Return NULL if out of memory. */
+/* Open the file `path` for the log `name`. Both strings must outlive the shipper. `group`
+ * is NULL without a selection. changed(arg) runs after each change of the shipper's
+ * state. */
 struct shipper *shipper_new(struct shipping *all, struct source_group *group,
     const char *path, const char *name, void (*changed)(void *arg), void *arg);
 void shipper_free(struct shipper *sh);

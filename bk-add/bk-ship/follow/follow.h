@@ -12,8 +12,8 @@
 struct follow;
 struct history;
 
-/* Create a reader for the file o->source, and open that file. Return NULL if out
- * of memory. `group` is NULL without a selection. */
+/* Create a reader for the file o->source, and open that file. `group` is NULL without a
+ * selection. */
 struct follow *follow_new(struct watch *w, struct source_group *group,
     const struct options *o);
 void follow_free(struct follow *f);

@@ -256,8 +256,7 @@ read_more(struct follow *f)
 
 	if (!content_take_turn(g->file))
 		return (follow_wait_until(f, bk_clock_now() + TURN_PAUSE));
-	if ((to = bk_splitter_reserve(r->splitter, &space)) == NULL)
-		return (follow_fail(f, EX_OSERR));
+	to = xnonnull(bk_splitter_reserve(r->splitter, &space));
 	follow_inspect(f, g, r->offset);
 	n = content_read(g->file, to,
 	    (size_t)MIN((int64_t)space, g->p.seen.end - r->offset), r->offset);

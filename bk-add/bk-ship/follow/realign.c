@@ -8,7 +8,6 @@
  */
 #include "bk-add/bk-ship/follow/realign.h"
 
-#include "base/array.h"
 #include "base/xalloc.h"
 #include "bk-add/bk-ship/content/progress_mark.h"
 #include "bk-add/writer/rules/line_rules.h"
@@ -40,7 +39,6 @@ struct realign {
 
 	struct range *ranges; /* Newest first. */
 	size_t nranges;
-	bool failed; /* True if out of memory. */
 
 	/* The bytes of the file from `offset` on. All earlier lines are stored. */
 	struct bk_buf window;
@@ -72,12 +70,10 @@ static struct bk_bytes
 peek(struct realign *r, size_t len)
 {
 	struct bk_buf *b = &r->window;
-	uint8_t *to;
 	ssize_t n = 1;
 
 	while (bk_buf_len(b) < len && n > 0 &&
-	    (to = xbuf_reserve(b, READ_SIZE)) != NULL &&
-	    (n = content_read(r->file, to, READ_SIZE,
+	    (n = content_read(r->file, xbuf_reserve(b, READ_SIZE), READ_SIZE,
 		 r->offset + (int64_t)bk_buf_len(b))) > 0)
 		bk_buf_commit(b, (size_t)n);
 	return (bk_buf_content(b));
@@ -334,8 +330,7 @@ on_ledger(void *arg, int64_t ledger_id, const struct progress *p)
 
 	if (p->id != r->wanted->id)
 		return (true);
-	if ((r->failed = BK_ARRAY_GROW(r->ranges, r->nranges) == -1))
-		return (false);
+	XARRAY_GROW(r->ranges, r->nranges);
 	r->ranges[r->nranges++] =
 	    (struct range){ledger_id, p->offset, p->is_masked, p->has_gaps};
 	if (p->offset <= progress_start(p))
@@ -372,8 +367,6 @@ compare(const struct stored_log *log, struct realign *r)
 {
 	enum bk_status status = stored_each_ledger(log, on_ledger, r);
 
-	if (r->failed)
-		status = BK_ENOMEM;
 	if (r->start == 0)
 		(void)source_skip_hole(r->source, r->file, &r->start);
 	else
@@ -430,7 +423,7 @@ realign_copy(const struct stored_log *log, const struct source *source,
 	    .wanted = p,
 	    .file = content_new(source->path, &source->live),
 	    .stops_at_gap = true};
-	enum bk_status status = r.file != NULL ? compare(log, &r) : BK_ENOMEM;
+	enum bk_status status = compare(log, &r);
 	int64_t end = r.offset + (int64_t)bk_buf_len(&r.window);
 	uint8_t byte;
 

@@ -14,7 +14,7 @@
 
 struct recall {
 	struct history *h;
-	bool is_needed, is_complete, failed;
+	bool is_needed, is_complete;
 };
 
 void
@@ -58,7 +58,7 @@ remember_page(void *arg, const char *key, const struct position *p)
 		copies_remember(r->h, &p->generations[i]);
 	r->is_complete |=
 	    page > 0 || (page == 0 && p->n < POSITION_GENERATIONS);
-	return (r->failed);
+	return (false);
 }
 
 enum bk_status
@@ -85,8 +85,7 @@ history_recall(struct history *h, struct bk_runtime *runtime, const char *log,
 		return (BK_OK);
 	backward_open(&b, runtime, log, DELETED_IS_SKIPPED);
 	while (!r.is_complete && backward_next(&b))
-		if (position_find(&b.meta, false, remember_page, &r))
-			b.status = BK_ENOMEM;
+		(void)position_find(&b.meta, false, remember_page, &r);
 	if ((status = backward_close(&b)) != BK_OK)
 		h->nimported = 0;
 	return (status == BK_ENONAME ? BK_OK : status);

@@ -99,10 +99,7 @@ collect(void *arg, const char *path, const struct file_info *info,
 		return;
 	}
 	XARRAY_GROW(h->files, h->n);
-	if ((g.file = content_new(path, info)) == NULL) {
-		all->must_repeat = true;
-		return;
-	}
+	g.file = content_new(path, info);
 	all->must_repeat |= content_open(g.file) == -1 && errno == ESTALE;
 	content_close_if_scarce(g.file);
 	arc4random_buf(&g.p.id, sizeof(g.p.id));

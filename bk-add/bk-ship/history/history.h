@@ -28,7 +28,7 @@
 
 struct history;
 
-/* excludes(arg, path) returns whether --exclude names a file. Return NULL if out of memory. */
+/* excludes(arg, path) returns whether --exclude names a file. */
 struct history *history_new(struct source *s,
     bool (*excludes)(void *arg, const char *path), void *arg);
 void history_free(struct history *h);

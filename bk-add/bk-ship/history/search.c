@@ -16,7 +16,7 @@ struct walk {
 	/* True after a ledger with the source's position. All newer records were carried there. */
 	bool is_past_newest;
 	bool stops_at_newest; /* True if the older ledgers do not matter. */
-	bool has_own, failed;
+	bool has_own;
 	bool has_expired; /* True if the log has lost its first ledgers. */
 	struct past past; /* The most advanced one that any position has. */
 	/* The horizon of the source's oldest position, and whether that is full. */
@@ -49,7 +49,7 @@ on_position(void *arg, const char *key, const struct position *p)
 			k.p.inode = record_inode(k.p.inode);
 		match_add_known(h, &k);
 	}
-	return (w->failed);
+	return (false);
 }
 
 static enum bk_status
@@ -61,8 +61,7 @@ walk_log(struct walk *w)
 	if (b.status == BK_OK)
 		w->has_expired = bk_named_log_reader_chain(b.log)->first > 0;
 	while (!(w->stops_at_newest && w->has_own) && backward_next(&b)) {
-		if (position_find(&b.meta, w->is_past_newest, on_position, w))
-			b.status = BK_ENOMEM;
+		(void)position_find(&b.meta, w->is_past_newest, on_position, w);
 		w->is_past_newest = w->has_own;
 	}
 	return (backward_close(&b) == BK_ENONAME ? BK_OK : b.status);

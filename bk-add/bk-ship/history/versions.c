@@ -77,9 +77,9 @@ was_added_by_hand(struct source *s, const char *path,
 
 	if (!s->settled || s->horizon.past.first_live == 0 ||
 	    s->rotated != NULL ||
-	    (info->birth != 0 ? info->birth : info->ctime) > s->listed ||
-	    (c = content_new(path, info)) == NULL)
+	    (info->birth != 0 ? info->birth : info->ctime) > s->listed)
 		return (false);
+	c = content_new(path, info);
 	result = !content_is_undecodable(c);
 	for (size_t i = 0; i < s->n && result; i++) {
 		struct generation *g = s->generations[i];

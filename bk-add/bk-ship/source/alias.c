@@ -135,7 +135,7 @@ try_rotated(void *arg, const struct directory *d,
 		return;
 	(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
 	c = content_new(path, &e->info);
-	search->found = c != NULL && generation_matches(search->s, g, c) &&
+	search->found = generation_matches(search->s, g, c) &&
 	    (has_inode || is_distinctive(search, c));
 	content_free(c);
 }
@@ -174,11 +174,11 @@ source_alias(struct source *s, const struct position *p)
 	enum alias alias = ALIAS_NONE;
 	struct content *live = content_new(s->path, &s->live);
 
-	for (size_t i = 0; i < p->n && alias == ALIAS_NONE && live != NULL &&
-	     s->watcher.ndirectories > 0;
+	for (size_t i = 0;
+	     i < p->n && alias == ALIAS_NONE && s->watcher.ndirectories > 0;
 	     i++)
 		alias = live_alias(s, p, &p->generations[i], live);
-	if (alias == ALIAS_NONE && live != NULL && was_rotated(s, p, live))
+	if (alias == ALIAS_NONE && was_rotated(s, p, live))
 		alias = ALIAS_SAME;
 	content_free(live);
 	return (alias);
@@ -255,7 +255,7 @@ source_was_truncated(const struct source *s, const struct progress *g)
 			continue;
 		(void)snprintf(path, sizeof(path), "%s/%s", d->path, e->name);
 		c = content_new(path, &e->info);
-		is_truncated = c != NULL && !generation_matches(s, g, c);
+		is_truncated = !generation_matches(s, g, c);
 		content_free(c);
 	}
 	return (is_truncated);

@@ -63,18 +63,11 @@ index_files(struct scan *scan)
 		index_file(scan, i);
 }
 
-/* Append `c`, whose file the scan then owns. Return NULL if out of memory. */
+/* Append `c`, whose file the scan then owns. */
 static struct candidate *
 append(struct scan *scan, struct candidate c)
 {
-	bool has_memory =
-	    c.file != NULL && BK_ARRAY_GROW(scan->files, scan->n) == 0;
-
-	if (!has_memory) {
-		content_free(c.file);
-		scan->failed = true;
-		return (NULL);
-	}
+	XARRAY_GROW(scan->files, scan->n);
 	scan->files[scan->n] = c;
 	index_file(scan, scan->n);
 	return (&scan->files[scan->n++]);
@@ -117,12 +110,11 @@ add_entry(struct scan *scan, const struct directory *d, const char *name)
 	return (c);
 }
 
-bool
+void
 source_hold(struct source *s, struct content *c)
 {
 	XARRAY_GROW(s->held, s->nheld);
 	s->held[s->nheld++] = c;
-	return (true);
 }
 
 /* Pass the held files to the scan. */
@@ -481,7 +473,6 @@ subscribe(struct scan *scan)
 	struct source *s = scan->s;
 	const char *const bases[2] = {path_name(s->path),
 	    source_target_name(s)};
-	int failed = 0;
 
 	for (size_t i = 0; i < 2; i++) {
 		size_t len = strlen(bases[i]);
@@ -499,7 +490,6 @@ subscribe(struct scan *scan)
 			watch_subscribe(s->watch, &s->watcher,
 			    generation_name(g), strlen(generation_name(g)));
 	}
-	scan->failed |= failed != 0;
 }
 
 void
@@ -579,12 +569,13 @@ hold_undecided(struct source *s, const struct candidate *c)
 {
 	bool was_at_path = c->held || c->live;
 	bool is_undecided = !s->settled && !c->taken;
-	bool is_held = was_at_path && is_undecided &&
-	    content_open(c->file) == 0 && source_hold(s, c->file);
 
-	if (is_held && c->named)
+	if (!was_at_path || !is_undecided || content_open(c->file) != 0)
+		return (false);
+	source_hold(s, c->file);
+	if (c->named)
 		content_close_if_scarce(c->file);
-	return (is_held);
+	return (true);
 }
 
 void

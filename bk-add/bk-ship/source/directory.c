@@ -116,8 +116,6 @@ compare_rows(const void *left, const void *right)
 
 	return (compare_to(left, b->value, b->entry->name, NAME_MAX));
 }
-
-/* Return NULL if out of memory. */
 static const struct index_row *
 get_index(struct directory *d, enum directory_key key)
 {
@@ -140,11 +138,6 @@ directory_find(struct directory *d, enum directory_key key, uint64_t value,
 	const struct index_row *rows = get_index(d, key);
 	size_t at;
 
-	if (rows == NULL) {
-		for (size_t i = 0; i < d->n; i++)
-			each(arg, d, &d->entries[i]);
-		return;
-	}
 	at = BK_LOWER_BOUND(i, 0, d->n,
 	    compare_to(&rows[i], value, prefix, len) < 0);
 	while (at < d->n && compare_to(&rows[at], value, prefix, len) == 0)

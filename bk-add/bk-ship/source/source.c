@@ -141,8 +141,9 @@ hold_live(struct source *s)
 		(void)content_stat(c = s->held[i]);
 		is_new &= !file_info_is(&info, c->info.inode, c->info.birth);
 	}
-	if (!is_new || (c = content_new(s->path, &info)) == NULL)
+	if (!is_new)
 		return;
+	c = content_new(s->path, &info);
 	can_stay_open = content_open(c) == 0 && !fs_is_scarce(c->fd);
 	if (!can_stay_open)
 		content_free(c);

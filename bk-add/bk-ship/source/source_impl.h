@@ -157,7 +157,7 @@ struct candidate *scan_find(const struct scan *scan, uint64_t inode,
  * if descriptors are scarce. */
 void candidate_close(const struct candidate *c);
 /* Keep the open file `c` for the next scan. */
-bool source_hold(struct source *s, struct content *c);
+void source_hold(struct source *s, struct content *c);
 /* Add the files whose names have the shape of the rotated files. */
 void scan_add_shaped(struct scan *scan);
 /* Add the new files of any name. */

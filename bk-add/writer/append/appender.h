@@ -11,9 +11,8 @@
 
 struct appender;
 
-/* Start opening the log or ledger; the result goes to bk_ingest_opened().
- * `tracker` is NULL in bk-add; `input` is its argument.
- * Return NULL if out of memory. */
+/* Start opening the log or ledger; the result goes to bk_ingest_opened(). `tracker` is NULL
+ * in bk-add; `input` is its argument. */
 struct appender *appender_new(struct bk_runtime *s, const struct options *o,
     struct bk_ingest *feed, struct waiting *waiting,
     const struct tracker *tracker, void *input);

@@ -15,8 +15,8 @@
  */
 bool log_name_expand(const char *format, const char *file,
     char name[BK_NAME_MAX + 1]);
-/* Return a glob(7) pattern, from malloc(), for the names that the valid `format` gives
- * to the files that match `pattern`. Return NULL if out of memory. */
+/* Return a glob(7) pattern, from malloc(), for the names that the valid `format` gives to
+ * the files that match `pattern`. Return NULL if the format yields no valid name. */
 char *log_name_glob(const char *format, const char *pattern);
 
 #endif

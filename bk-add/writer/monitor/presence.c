@@ -53,23 +53,21 @@ struct presence {
 
 /* The functions below identify the shipper. */
 
-static int
+static void
 put_name(struct presence *p)
 {
 	const char *source = p->o->source;
 	char cwd[PATH_MAX] = "", *text;
 	bool is_relative = p->o->is_source_path && *source != '/' &&
 	    getcwd(cwd, sizeof(cwd)) != NULL;
-	int failed;
 
 	while (strncmp(source, "./", 2) == 0)
 		source += 1 + strspn(source + 1, "/");
 	xasprintf(&text, "%s@%s:%s%s%s", p->logs, host_name(),
 	    is_relative && cwd[1] != '\0' ? cwd : "", is_relative ? "/" : "",
 	    source);
-	failed = record_text_put(&p->name, text);
+	record_text_put(&p->name, text);
 	free(text);
-	return (failed);
 }
 
 /* A log has one writer, so all its shippers use one id and replace each other's
@@ -82,8 +80,9 @@ identify(struct presence *p)
 
 	p->logs = o->has_many_logs ? log_name_glob(o->name_format, "") :
 				     xstrdup(o->target);
-	if (p->logs == NULL || put_name(p) != 0)
+	if (p->logs == NULL)
 		return (false);
+	put_name(p);
 	bk_lock_owner_self(0, p->process);
 	p->record =
 	    (struct bk_shipper_record){.name =
@@ -163,9 +162,10 @@ check_input(struct presence *p)
 		p->error_since = 0;
 	else if (p->error_since == 0)
 		p->error_since = bk_clock_now();
-	else if (bk_clock_now() - p->error_since >= ERROR_GRACE &&
-	    record_text_put(&p->error, text) == 0)
+	else if (bk_clock_now() - p->error_since >= ERROR_GRACE) {
+		record_text_put(&p->error, text);
 		p->record.input_error = (const char *)bk_buf_head(&p->error);
+	}
 }
 
 /* Return the time until the next renewal. Outages are reported elsewhere. */

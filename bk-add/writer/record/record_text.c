@@ -5,11 +5,10 @@
 #include "base/xalloc.h"
 #include "format/format.h"
 
-int
+void
 record_text_put(struct bk_buf *out, const char *text)
 {
 	bool is_utf8 = bk_utf8_valid(bk_text_bytes(text));
-	int failed = 0;
 
 	for (const char *p = text; *p != '\0'; p++)
 		is_utf8 &= bk_control_length(bk_text_bytes(p)) < 2;
@@ -19,5 +18,5 @@ record_text_put(struct bk_buf *out, const char *text)
 		else
 			xbuf_put(out, p, 1);
 	}
-	return (failed | bk_buf_put(out, "", 1));
+	xbuf_put_u8(out, '\0');
 }

@@ -5,7 +5,7 @@
 #include "base/buf.h"
 
 /* Append `text` and a NUL, and escape the bytes that a terminal or Prometheus would not
- * accept. Return 0, or -1 when out of memory. */
-int record_text_put(struct bk_buf *out, const char *text);
+ * accept. */
+void record_text_put(struct bk_buf *out, const char *text);
 
 #endif

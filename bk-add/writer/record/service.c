@@ -126,9 +126,8 @@ write_record(const struct bk_tree *tree)
 	struct bk_node old;
 
 	name_record();
-	if (record_text_put(&name, self.name) != 0 ||
-	    record_text_put(&error, self.error) != 0)
-		return;
+	record_text_put(&name, self.name);
+	record_text_put(&error, self.error);
 	r.name = (const char *)bk_buf_head(&name);
 	r.input_error = (const char *)bk_buf_head(&error);
 	if (bk_shipper_record_encode(&r, &data) != 0)

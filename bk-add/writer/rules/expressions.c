@@ -65,7 +65,7 @@ compile_rule(const char *name, const char *pattern, int mode)
 static void
 compile(struct rule_set *s, const char *const *patterns, size_t n, int mode)
 {
-	s->all = rules_require(xcalloc(n + 1, sizeof(*s->all)));
+	s->all = xcalloc(n + 1, sizeof(*s->all));
 	for (size_t i = 0; i < n; i++) {
 		const char *p = patterns[i];
 		char name[64];
@@ -207,8 +207,8 @@ mark(struct marks *m, size_t at, size_t len)
 	if (len == 0)
 		return;
 	if (m->flags == NULL)
-		m->flags = memset(rules_require(xbuf_reserve(m->space, m->len)),
-		    false, m->len);
+		m->flags =
+		    memset(xbuf_reserve(m->space, m->len), false, m->len);
 	memset(m->flags + at, true, len);
 	masks.has_matched = true;
 }
@@ -261,7 +261,7 @@ static void
 mark_wide_lines(struct marks *m, struct bk_bytes text)
 {
 	static struct bk_buf bytes, space;
-	uint8_t *narrow = rules_require(xbuf_reserve(&bytes, text.len));
+	uint8_t *narrow = xbuf_reserve(&bytes, text.len);
 	struct marks found = {.space = &space};
 
 	for (size_t i = 0; i < text.len; i++)

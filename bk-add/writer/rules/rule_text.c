@@ -13,24 +13,14 @@
 #include <sys/param.h>
 #include <sysexits.h>
 
-void *
-rules_require(void *memory)
-{
-	if (memory == NULL) {
-		bk_log(BK_LOG_ERROR, "out of memory");
-		exit(EX_OSERR);
-	}
-	return (memory);
-}
-
 void
 rule_text_add(struct rule_text *t, struct bk_bytes encoded,
     enum spelling spelling)
 {
 	if (t->n == t->capacity) {
 		t->capacity = 2 * t->capacity + 1;
-		t->pieces = rules_require(
-		    xreallocarray(t->pieces, t->capacity, sizeof(*t->pieces)));
+		t->pieces =
+		    xreallocarray(t->pieces, t->capacity, sizeof(*t->pieces));
 	}
 	t->pieces[t->n++] = (struct text_piece){encoded, spelling};
 }
@@ -67,8 +57,7 @@ rule_text_decode(struct rule_text *t)
 	for (const struct text_piece *p = t->pieces; p < t->pieces + t->n; p++)
 		bk_buf_commit(&t->decoded,
 		    decode_piece(p,
-			rules_require(
-			    xbuf_reserve(&t->decoded, p->encoded.len + 1))));
+			xbuf_reserve(&t->decoded, p->encoded.len + 1)));
 	return (bk_buf_content(&t->decoded));
 }
 

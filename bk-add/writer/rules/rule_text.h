@@ -21,9 +21,6 @@ struct rule_text {
 	struct bk_buf decoded;
 };
 
-/* Return `memory`, or exit if it is NULL. */
-void *rules_require(void *memory);
-
 void rule_text_add(struct rule_text *t, struct bk_bytes encoded,
     enum spelling spelling);
 /* Return the text of all pieces. It may lie in the entry itself. */

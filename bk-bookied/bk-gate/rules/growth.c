@@ -284,9 +284,7 @@ growth_set(struct growth *g, const struct bk_tree *tree,
 	struct bk_meta_call *call = xnonnull(
 	    bk_meta_call_new(BK_META_CALL_SET, op->path, op->data, NULL, NULL));
 	struct growth_claim claim;
-	enum bk_status status = call != NULL ?
-	    growth_claim(g, tree, conn, call, &claim, why) :
-	    BK_ENOMEM;
+	enum bk_status status = growth_claim(g, tree, conn, call, &claim, why);
 
 	bk_meta_call_free(call);
 	if (status != BK_OK)

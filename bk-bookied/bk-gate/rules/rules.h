@@ -18,10 +18,9 @@
 struct rules_peer; /* The state of one connection. */
 struct growth;
 
-/* The rules use `tree` for all reads and writes, and `client` to reach the bookies.
- * `conn` must be authenticated, and stay connected until rules_peer_free(). Its rights
- * may change at any time. The rules charge their own writes for the peer to `growth`.
- * Returns NULL when out of memory. */
+/* The rules use `tree` for all reads and writes, and `client` to reach the bookies. `conn`
+ * must be authenticated, and stay connected until rules_peer_free(). Its rights may change
+ * at any time. The rules charge their own writes for the peer to `growth`. */
 struct rules_peer *rules_peer_new(const struct bk_tree *tree,
     struct bk_client *client, struct bk_server_conn *conn,
     struct growth *growth);

@@ -14,10 +14,10 @@
 
 struct expiry;
 
-/* Start the passes. `store_dir` is the directory of the embedded store, or NULL.
- * With that store, block briefly for the first one, so that a reader that has
- * started the bookies sees no expired entries. The arguments must outlive the
- * result. Return NULL if memory runs out. */
+/* Start the passes. `store_dir` is the directory of the embedded store, or NULL. With that
+ * store, block briefly for the first one, so that a reader that has started the bookies
+ * sees no expired entries. The arguments must outlive the result. Return NULL if its fiber
+ * cannot be started. */
 struct expiry *expiry_start(struct bk_loop *loop, const struct bk_tree *tree,
     const char *store_dir, int64_t interval, bool may_hurry);
 /* Set the time between passes, in ns. If `may_hurry` is true, passes run as often

@@ -418,10 +418,9 @@ collect(struct pass *p)
 	if (status == BK_ECANCELED)
 		return (status);
 	store_ledgers(g->config.store, &p->local.id, &p->local.n);
-	if (ids_alloc(&p->surplus, p->local.n) == -1 ||
-	    ids_alloc(&p->absent, p->local.n) == -1 ||
-	    ids_alloc(&p->suspect, p->local.n) == -1)
-		return (BK_ENOMEM);
+	ids_alloc(&p->surplus, p->local.n);
+	ids_alloc(&p->absent, p->local.n);
+	ids_alloc(&p->suspect, p->local.n);
 	p->is_in_use = xcalloc(p->local.n + 1, sizeof(bool));
 	if (status == BK_OK && p->local.n > 0)
 		status = look_up(p);

@@ -16,8 +16,8 @@ struct gc;
 
 #define GC_INTERVAL (600 * BK_SECOND) /* The default time between passes. */
 
-/* Create the garbage collector; gc_start() starts it. The objects that `config`
- * points to must outlive the collector. Return NULL if memory runs out. */
+/* Create the garbage collector; gc_start() starts it. The objects that `config` points to
+ * must outlive the collector. Return NULL if its fiber cannot be started. */
 struct gc *gc_open(const struct history_config *config);
 /*
  * Set the time between garbage collection passes, in ns. If `may_hurry` is

@@ -38,11 +38,9 @@ struct history_config {
 	void *arg;
 };
 
-/*
- * Create a history object. It calls `suspected` whenever it finds that the
- * metadata of some local ledgers may have been lost. The objects that `config`
- * points to must outlive the history object. Return NULL if memory runs out.
- */
+/* Create a history object. It calls `suspected` whenever it finds that the metadata of some
+ * local ledgers may have been lost. The objects that `config` points to must outlive the
+ * history object. Return NULL if its fiber cannot be started. */
 struct history *history_new(const struct history_config *config,
     void (*suspected)(void *arg), void *arg);
 /*

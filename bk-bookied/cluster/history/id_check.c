@@ -55,7 +55,7 @@ check(const struct bk_tree *tree, const int64_t *ids, size_t n)
 void
 id_check(const struct bk_tree *tree, struct store *store)
 {
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	int64_t *ids;
 	size_t n;
 

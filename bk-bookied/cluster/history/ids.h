@@ -5,6 +5,8 @@
 #include <stdint.h>
 #include <stdlib.h>
 
+#include "base/xalloc.h"
+
 struct ids {
 	int64_t *id; /* Ledger ids, in ascending order. */
 	size_t n;
@@ -17,14 +19,12 @@ ids_fini(struct ids *s)
 	*s = (struct ids){NULL, 0};
 }
 
-/* Empty the array and give it a capacity of n ids. Return -1 if memory runs
- * out. */
-static inline int
+/* Empty the array and give it a capacity of n ids. */
+static inline void
 ids_alloc(struct ids *s, size_t n)
 {
 	ids_fini(s);
-	s->id = reallocarray(NULL, n + 1, sizeof(*s->id));
-	return (s->id != NULL ? 0 : -1);
+	s->id = xreallocarray(NULL, n + 1, sizeof(*s->id));
 }
 
 /* Append an id that is higher than all others. The array must not be full. */

@@ -49,7 +49,7 @@ dir_at(const struct cookie_subject *s, size_t i)
 	return (i < p->njournal ? p->journal[i] : p->data[i - p->njournal]);
 }
 
-static enum bk_status
+static void
 build_expected(struct check *k)
 {
 	const struct cookie_subject *s = k->subject;
@@ -58,14 +58,7 @@ build_expected(struct check *k)
 	k->expected.bookie_id = xstrdup(s->bookie_id);
 	if (s->instance_id != NULL)
 		k->expected.instance_id = xstrdup(s->instance_id);
-	if (cookie_paths_set(&k->expected, s->paths) == -1 ||
-	    (s->instance_id != NULL && k->expected.instance_id == NULL)) {
-		bk_log(BK_LOG_ERROR,
-		    "cannot prepare the bookie's cookie (identity record): "
-		    "out of memory");
-		return (BK_ENOMEM);
-	}
-	return (BK_OK);
+	cookie_paths_set(&k->expected, s->paths);
 }
 
 static bool
@@ -405,7 +398,7 @@ check_complete(struct check *k, const char **lost)
 	return (BK_ECONFIG);
 }
 
-static enum bk_status
+static void
 check_init(struct check *k, const struct bk_tree *tree,
     const struct cookie_subject *subject)
 {
@@ -414,7 +407,7 @@ check_init(struct check *k, const struct bk_tree *tree,
 	    .subject = subject,
 	    .ndirs = subject->paths->njournal + subject->paths->ndata,
 	};
-	return (build_expected(k));
+	build_expected(k);
 }
 
 static void
@@ -445,8 +438,9 @@ cookie_check(const struct bk_tree *tree, const struct cookie_subject *subject,
     struct cookie_findings *found)
 {
 	struct check k;
-	enum bk_status status = check_init(&k, tree, subject);
+	enum bk_status status = BK_OK;
 
+	check_init(&k, tree, subject);
 	*found = (struct cookie_findings){0};
 	for (size_t i = 0; status == BK_OK && i < k.ndirs; i++)
 		status = check_file(&k, dir_at(subject, i));
@@ -468,10 +462,10 @@ enum bk_status
 cookie_restore(const struct bk_tree *tree, const struct cookie_subject *subject)
 {
 	struct check k;
-	enum bk_status status = check_init(&k, tree, subject);
+	enum bk_status status;
 
-	if (status == BK_OK)
-		status = check_stored(&k);
+	check_init(&k, tree, subject);
+	status = check_stored(&k);
 	if (status == BK_OK)
 		status = write_cookies(&k);
 	check_fini(&k);
@@ -486,10 +480,10 @@ cookie_update_paths(const struct bk_tree *tree,
 {
 	struct check k;
 	struct bk_buf b = {0};
-	enum bk_status status = check_init(&k, tree, subject);
+	enum bk_status status = BK_OK;
 
-	if (status == BK_OK)
-		xcheck(bk_cookie_encode(&k.expected, &b));
+	check_init(&k, tree, subject);
+	xcheck(bk_cookie_encode(&k.expected, &b));
 	for (size_t i = 0; status == BK_OK && i < k.ndirs; i++)
 		if (cookiefile_write(dir_at(subject, i), bk_buf_content(&b)) ==
 		    -1)

@@ -21,9 +21,9 @@ enum paths_change {
 	PATHS_MOVED,
 };
 
-/* Set c->journal_dirs and c->ledger_dirs, which bk_cookie_fini() frees, to the
- * configured paths. Return 0, or -1 if memory runs out. */
-int cookie_paths_set(struct bk_cookie *c, const struct paths *p);
+/* Set c->journal_dirs and c->ledger_dirs, which bk_cookie_fini() frees, to the configured
+ * paths. */
+void cookie_paths_set(struct bk_cookie *c, const struct paths *p);
 enum paths_change cookie_paths_compare(const struct bk_cookie *c,
     const struct paths *p);
 /* Return the number of data directories that the cookie lists. */

@@ -27,8 +27,8 @@ struct id_lock_config {
 	void *arg;
 };
 
-/* Create a lock, which id_lock_flush() then enters in the metadata store. The
- * tree and the id must outlive the lock. Return NULL if memory runs out. */
+/* Create a lock, which id_lock_flush() then enters in the metadata store. The tree and the
+ * id must outlive the lock. Return NULL if its fiber cannot be started. */
 struct id_lock *id_lock_new(const struct id_lock_config *config);
 /* Free `c`, which may be NULL, before the metadata store is closed. */
 void id_lock_free(struct id_lock *c);

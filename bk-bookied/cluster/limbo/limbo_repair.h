@@ -20,9 +20,9 @@ struct limbo_repair_config {
 	const char *bookie_id;
 };
 
-/* Start checking the ledgers in limbo, and repeat the check until none is left.
- * The objects that `config` points to must outlive the returned object. Return
- * NULL if memory runs out. */
+/* Start checking the ledgers in limbo, and repeat the check until none is left. The objects
+ * that `config` points to must outlive the returned object. Return NULL if its fiber cannot
+ * be started. */
 struct limbo_repair *limbo_repair_new(const struct limbo_repair_config *config);
 /* Schedule another check, because more ledgers have entered limbo (this bookie
  * may have lost their entries). `s` may be NULL. */

@@ -176,8 +176,7 @@ search_main(void *arg)
 	}
 }
 
-/* Return whether the files have a ledger with entries. If memory runs out, the
- * result is false, which merely causes a search. */
+/* Return whether the files have a ledger with entries. */
 static bool
 has_entries(struct store *store)
 {
@@ -238,15 +237,13 @@ limbo_search_start(const struct limbo_search_config *config,
     struct limbo_search **search)
 {
 	struct limbo_search *s = *search = xcalloc(1, sizeof(*s));
-	enum bk_status status = BK_ENOMEM;
+	enum bk_status status;
 	bool is_done = false;
 
-	if (s != NULL) {
-		s->config = *config;
-		s->env = config->tree->meta->env;
-		s->had_generation = store_generation(config->store) != 0;
-		status = list_unchecked(s);
-	}
+	s->config = *config;
+	s->env = config->tree->meta->env;
+	s->had_generation = store_generation(config->store) != 0;
+	status = list_unchecked(s);
 	/* The background search repeats a step that fails here. */
 	if (status == BK_OK && take_step(s, &is_done) == BK_ECANCELED)
 		status = BK_ECANCELED;

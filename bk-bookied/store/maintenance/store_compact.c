@@ -83,8 +83,8 @@ reserve_number(struct store *s)
 	s->tasks->number = s->next_log++;
 	if (memtable_count(s->active) == 0)
 		memtable_renumber(s->active, s->next_log++);
-	else if (!store_freeze(s))
-		s->tasks->number = 0;
+	else
+		store_freeze(s);
 }
 
 /* Functions that run a compaction. */
@@ -201,22 +201,17 @@ compact_failed(struct store *s, struct compacting *c)
 	end_compaction(s, c);
 }
 
-/* Atomically switch readers from the input logs to the output log. Return -1 if
- * memory runs out. */
-static int
+/* Atomically switch readers from the input logs to the output log. */
+static void
 install_output(struct store *s, const struct compacting *c)
 {
 	const struct compacted *r = &c->result;
 	struct fileset *set = fileset_with(s->set, r->index);
 
-	if (logs_add_replacement(s->logs, c->config.dir, c->config.number,
-		r->log_bytes, r->replaced, r->nreplaced) == -1) {
-		fileset_unref(set);
-		return (-1);
-	}
+	logs_add_replacement(s->logs, c->config.dir, c->config.number,
+	    r->log_bytes, r->replaced, r->nreplaced);
 	fileset_unref(s->set);
 	s->set = set;
-	return (0);
 }
 
 static void
@@ -257,17 +252,11 @@ compact_finish(struct store *s, struct compacting *c)
 	uint32_t replaced[COMPACT_LOGS];
 	size_t n = c->result.nreplaced;
 
-	if (c->result.index != NULL)
+	if (c->result.index != NULL) {
 		put_in_limbo(s, &c->result.unverified);
-	if (c->result.index != NULL && install_output(s, c) == -1) {
-		/* Installing the compaction's output failed, so retry in a
-		 * second. The output files are already on disk, and no other
-		 * task may run until install_output() has succeeded. */
-		bk_timer_set(s->tasks->compact, BK_SECOND);
-		return;
-	}
-	if (c->result.index != NULL)
+		install_output(s, c);
 		update_stats(s, c);
+	}
 	if (c->result.is_damaged)
 		store_limbo_range(s, c->result.damage.low,
 		    c->result.damage.high);

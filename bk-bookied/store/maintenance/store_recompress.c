@@ -52,8 +52,7 @@ flush_older(struct store *s, uint32_t below)
 	if (memtable_count(s->active) == 0 ||
 	    memtable_number(s->active) >= below)
 		return (true);
-	/* If memory runs out, the next poll tries again. */
-	(void)store_freeze(s);
+	store_freeze(s);
 	return (false);
 }
 

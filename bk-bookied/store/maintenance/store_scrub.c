@@ -100,8 +100,11 @@ flush_first(struct store_scrub *c)
 		c->awaited = memtable_number(s->active);
 	if (s->frozen != NULL)
 		return (memtable_number(s->frozen) > c->awaited);
-	return (memtable_number(s->active) > c->awaited ||
-	    memtable_count(s->active) == 0 || !store_freeze(s));
+	if (memtable_number(s->active) > c->awaited ||
+	    memtable_count(s->active) == 0)
+		return (true);
+	store_freeze(s);
+	return (false);
 }
 
 static int

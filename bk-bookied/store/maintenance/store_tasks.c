@@ -16,7 +16,6 @@ struct listing {
 	/* A deleted ledger was left out of the list, because its deletion has
 	 * not been synced to the journal yet. */
 	bool is_partial;
-	bool failed;
 };
 
 /* Add the ledger's tombstone to the snapshot, if its deletion is durable. */
@@ -49,11 +48,6 @@ task_list_tombstones(struct store *s, struct tombstones *list)
 	    .synced = journal_synced(s->journal)};
 
 	ledgers_each(s->ledgers, add_tombstone, &listing);
-	if (listing.failed) {
-		tombstones_fini(list);
-		errno = ENOMEM;
-		return (-1);
-	}
 	tombstones_sort(list);
 	return (listing.is_partial);
 }

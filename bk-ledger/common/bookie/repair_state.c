@@ -226,8 +226,7 @@ repair_state_print(struct bk_runtime *s, bool json)
 	free(ids);
 	if (json) {
 		bk_json_close(&j, ']');
-		if (bk_json_print(&j) == -1)
-			return (bk_runtime_fail(BK_ENOMEM, "replicate"));
+		xcheck(bk_json_print(&j));
 	} else {
 		bk_table_print(&lines);
 		bk_buf_fini(&lines);

@@ -22,8 +22,8 @@
 #define DELAYS_WAIT_MIN (100 * BK_MS)
 
 struct delays;
-/* Return an empty record, or NULL if out of memory. If `on_slow` is not NULL, it is
- * called when a bookie becomes slow. */
+/* Return an empty record. If `on_slow` is not NULL, it is called when a bookie becomes
+ * slow. */
 struct delays *delays_new(struct bk_client *c, void (*on_slow)(const char *id));
 void delays_free(struct delays *d);
 

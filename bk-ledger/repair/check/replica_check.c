@@ -359,8 +359,6 @@ read_metadata(struct replica_check *k)
 	struct bk_parked note;
 	enum bk_status status = BK_OK;
 
-	if (r == NULL)
-		return (BK_ENOMEM);
 	if (k->options.proposed == NULL)
 		status = bk_ledger_read(k->c->tree, k->ledger_id, BK_NO_WATCH,
 		    &r->meta, &r->version);

@@ -156,7 +156,6 @@ update_metadata(void *arg, struct bk_ledger_meta *m, enum bk_status *status)
 		*status = BK_EVERSION;
 	else {
 		apply_new_members(k, m);
-		*status = BK_OK;
 		*status = record_lost(k, m);
 	}
 	return (*status == BK_OK ? BK_UPDATE_WRITE : BK_UPDATE_STOP);

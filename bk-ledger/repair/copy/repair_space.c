@@ -200,7 +200,6 @@ repair_space_reserve(struct bk_client *c, const char *bookie, int64_t bytes,
 
 	if (space <= bytes + reserved_on(c, bookie))
 		return (false);
-	/* Without memory for the reservation, the bookie's own limit applies. */
 	if (space < INT64_MAX) {
 		r = xmalloc(sizeof(*r) + size);
 		*r = (struct reservation){.client = c,

@@ -38,8 +38,8 @@ struct auditor_events {
 };
 
 struct auditor;
-/* Join the election and run until freed. options and events must outlive the
- * auditor. Return NULL if out of memory. */
+/* Join the election and run until freed. options and events must outlive the auditor.
+ * Return NULL if its fiber cannot be started. */
 struct auditor *auditor_new(struct bk_client *c,
     const struct auditor_options *options, const struct auditor_events *events,
     void *arg);

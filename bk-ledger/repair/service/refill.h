@@ -26,9 +26,9 @@ struct refill_options {
 };
 
 struct refill;
-/* Start the background task that copies missed entries to bookies. It runs
- * until it is freed, and pauses while automatic repair is switched off. Return
- * NULL if out of memory. */
+/* Start the background task that copies missed entries to bookies. It runs until it is
+ * freed, and pauses while automatic repair is switched off. Return NULL if its fiber cannot
+ * be started. */
 struct refill *refill_new(struct bk_client *c,
     const struct refill_options *options);
 /* Start the next pass without a pause, because a bookie may have returned. */

@@ -42,8 +42,8 @@ struct repair_worker_events {
 };
 
 struct repair_worker;
-/* Start a worker that runs until it is freed. `events` must outlive the worker.
- * Return NULL if out of memory. */
+/* Start a worker that runs until it is freed. `events` must outlive the worker. Return NULL
+ * if its fiber cannot be started. */
 struct repair_worker *repair_worker_new(struct bk_client *c,
     const struct repair_worker_options *options,
     const struct repair_worker_events *events, void *arg);

@@ -40,7 +40,7 @@ struct page {
 	unsigned reads;
 	int64_t deadline;
 	struct bk_buf rows;
-	bool failed; /* out of memory */
+	bool failed; /* The preferences are corrupt. */
 };
 
 static void
@@ -156,7 +156,7 @@ put_row(struct page *p, struct bk_hub_job row)
 		(void)snprintf(number, sizeof(number), "%08" PRIx32, holder);
 		row.worker = bk_text_bytes(number);
 	}
-	p->failed |= bk_hub_job_put(&row, &p->rows) == -1;
+	xcheck(bk_hub_job_put(&row, &p->rows));
 }
 
 /* Add a message's row, unless the subscriber will never get that message. */
@@ -269,7 +269,6 @@ query_jobs(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	    .deadline = bk_now(s->hub->runtime->env) + PAGE_TIME};
 	intern_ref(s->hub->names, m.subscriber);
 	xcheck(bk_id_set_add_list(&p->ids, q.ids));
-	p->failed = false;
 	if (refresh(p))
 		proceed(p);
 }

@@ -172,21 +172,19 @@ change_sub(struct shard *s, const struct record *r)
 /* Remember the producer and sequence number of a replayed message, to detect
  * duplicates. A message from a remote region is recorded by the replication
  * code instead. */
-static int
+static void
 record_origin(struct shard *s, const struct record *r,
     struct bk_shard_position pos)
 {
-	int remote = s->observer->replay_message(s->observer_arg, r, pos);
+	bool is_remote = s->observer->replay_message(s->observer_arg, r, pos);
 
-	if (remote == -1)
-		return (-1);
-	if (remote == 1 || r->producer == 0)
-		return (0);
-	return (producers_record(s->producers, r->topic, r->producer, r->number,
-	    r->id, r->time_ms));
+	if (is_remote || r->producer == 0)
+		return;
+	producers_record(s->producers, r->topic, r->producer, r->number, r->id,
+	    r->time_ms);
 }
 
-static enum bk_status
+static void
 apply_message(struct shard *s, const struct record *r,
     struct bk_shard_position pos)
 {
@@ -194,12 +192,10 @@ apply_message(struct shard *s, const struct record *r,
 	if (r->time_ms > s->replay.latest_ms)
 		s->replay.latest_ms = r->time_ms;
 	index_add(s->index, r->topic, r->id, pos, r->body.len);
-	if (record_origin(s, r, pos) == -1)
-		return (BK_ENOMEM);
+	record_origin(s, r, pos);
 	if (topics_at(s->topics, r->topic)->has_policy)
 		retention_record(s->retention, r->topic, r->id, r->time_ms,
 		    r->body.len);
-	return (BK_OK);
 }
 
 static void
@@ -269,11 +265,13 @@ apply(struct shard *s, const struct record *r, struct bk_shard_position pos)
 	case REC_POS:
 		return (change_sub(s, r));
 	case REC_MSG:
-		return (apply_message(s, r, pos));
+		apply_message(s, r, pos);
+		return (BK_OK);
 	case REC_DELAY:
 		return (delay_log_replay(s, r, pos));
 	case REC_CANCEL:
-		return (delay_log_cancel(s, r, &(uint64_t){0}));
+		delay_log_cancel(s, r, &(uint64_t){0});
+		return (BK_OK);
 	case REC_KEEP:
 		apply_policy(s, r);
 		return (BK_OK);

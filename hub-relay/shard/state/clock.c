@@ -81,7 +81,7 @@ shard_is_waking(const struct shard *s)
 	return (s->ticks < s->awake_tick);
 }
 
-/* Add a jump to the timeline, which must grow first. Return false without memory. */
+/* Add a jump to the timeline, which must grow first. */
 static void
 record_jump(struct shard *s, int64_t before_ms, int64_t after_ms)
 {
@@ -106,7 +106,6 @@ shard_follow_clock(struct shard *s, int64_t epoch_ms)
 	if (llabs(step_ms) <= SHARD_CLOCK_TOLERANCE_MS)
 		return;
 	before_ms = shard_clock_ms(s);
-	/* After a failure, the next comparison of the clocks tries again. */
 	record_jump(s, before_ms, before_ms + step_ms);
 	move_clock(s, step_ms);
 	delays_follow_jump(&s->delays, step_ms);

@@ -180,12 +180,11 @@ struct deferred *
 defer_for_job(struct shard *s, struct client *c, const struct bk_hub_request *r,
     void (*free_job)(void *job), void *job)
 {
-	struct deferred *h = job != NULL ? deferred_new(s, c, r) : NULL;
+	struct deferred *h = deferred_new(s, c, r);
 
 	if (h == NULL) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, TOO_MANY);
-		if (job != NULL)
-			free_job(job);
+		free_job(job);
 		return (NULL);
 	}
 	h->job = job;

@@ -28,10 +28,11 @@ add(struct shard *s, const struct record *r, struct bk_hub_due due,
 		return (-1);
 	if (r->producer == 0)
 		return (0);
-	return (producers_record(s->producers, r->topic, r->producer,
+	producers_record(s->producers, r->topic, r->producer,
 	    bk_hub_is_unique(r->number) ? r->number | UNIQUE_DELAYED :
 					  r->number,
-	    r->id, r->time_ms));
+	    r->id, r->time_ms);
+	return (0);
 }
 
 int
@@ -49,24 +50,24 @@ delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
 	    r->id, &keyed, &s->scratch2);
 	delay_body_put(due, &keyed, &s->scratch);
 	r->body = bk_buf_content(&s->scratch);
-	if (add(s, r, due, r->time_ms) == 0 && shard_put(s, r) != 0)
+	if (add(s, r, due, r->time_ms) == 0) {
+		(void)shard_put(s, r);
 		return (0);
+	}
 	shard_fail(s, BK_ENOMEM);
 	return (-1);
 }
 
 /* The count is remembered like the id of a producer's first message, so that a resent
  * request gets the same response, even from another hub, and cancels nothing newer. */
-enum bk_status
+void
 delay_log_cancel(struct shard *s, const struct record *r, uint64_t *n)
 {
 	*n = delays_cancel(&s->delays, r->topic,
 	    (struct bk_id_range){r->id, r->number});
-	if (*n > 0 && r->producer != 0 &&
-	    producers_record(s->producers, r->topic, r->producer, 1, *n,
-		r->time_ms) == -1)
-		return (BK_ENOMEM);
-	return (BK_OK);
+	if (*n > 0 && r->producer != 0)
+		producers_record(s->producers, r->topic, r->producer, 1, *n,
+		    r->time_ms);
 }
 
 void

@@ -18,8 +18,6 @@ bool is_remote_subscriber(struct bk_bytes subscriber);
 void shard_forget_topic(struct shard *s, uint32_t topic);
 
 /* clock.c */
-
-/* Return false if there is not enough memory. */
 void shard_start_clock(struct shard *s);
 /* Convert a date that any owner of the shard gave to the present clock. Only the time
  * that is known to have passed lies between the result and now. */
@@ -155,7 +153,7 @@ void defer_reserved(struct shard *s, struct client *c,
  * request again, or deferred_free() to discard it. Both functions call
  * free_job(). The shard also calls free_job() if it stops before the job ends.
  *
- * If `job` is NULL because its allocation failed, or if the request cannot be
+ * If the request cannot be
  * deferred, refuse the request, free the job and return NULL.
  */
 struct deferred *defer_for_job(struct shard *s, struct client *c,

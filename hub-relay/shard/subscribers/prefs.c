@@ -41,7 +41,7 @@ merge_options(struct bk_bytes old, struct bk_bytes given, struct bk_buf *out)
 	xbuf_put(out, given.data, given.len);
 }
 
-bool
+void
 prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, bool creates, struct bk_hub_prefs *merged)
 {
@@ -83,7 +83,6 @@ prefs_merge(struct shard *s, struct bk_bytes old,
 		merged->is_encrypted = given->is_encrypted;
 	bk_buf_consume(&s->scratch, bk_buf_len(&s->scratch));
 	xcheck(bk_hub_prefs_put(merged, &s->scratch));
-	return (true);
 }
 
 void
@@ -114,6 +113,9 @@ prefs_store(struct shard *s, uint32_t topic, struct sub *sub,
 	r.body = bk_buf_content(&s->scratch);
 	if (bk_bytes_equal(r.body, topics_prefs(s->topics, sub)))
 		return (true);
-	return (topics_set_prefs(s->topics, sub, r.body) == 0 &&
-	    (s->is_read_only || shard_put(s, &r) != 0));
+	if (topics_set_prefs(s->topics, sub, r.body) == -1)
+		return (false);
+	if (!s->is_read_only)
+		(void)shard_put(s, &r);
+	return (true);
 }

@@ -41,7 +41,7 @@ struct page {
 	 * each row's field oldest_ms is a placeholder: 1 plus an index into
 	 * `lookups` and `times`, or 0 if no time is needed. */
 	struct bk_buf rows;
-	bool failed; /* out of memory */
+	bool failed; /* Some preferences are corrupt. */
 	size_t nlookups, pending;
 	struct lookup lookups[LOOKUPS_MAX];
 	int64_t times[LOOKUPS_MAX];
@@ -82,7 +82,7 @@ respond(struct page *p)
 	}
 	if (p->failed) {
 		respond_code(p->s, p->client, p->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
+		    "the preferences of a subscription are corrupt");
 	} else {
 		xcheck(bk_hub_topics_page_put(&page, &result));
 		respond_when_stored(p->s, p->client,

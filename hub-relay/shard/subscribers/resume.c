@@ -56,8 +56,8 @@ use_prefs(struct resume *q, const struct sub *sub)
 		return (q->same_prefs);
 	q->prefs = sub->prefs;
 	old = topics_prefs(q->s->topics, sub);
-	q->same_prefs = prefs_merge(q->s, old, &q->r->prefs, false, &merged) &&
-	    bk_bytes_equal(bk_buf_content(&q->s->scratch), old) &&
+	prefs_merge(q->s, old, &q->r->prefs, false, &merged);
+	q->same_prefs = bk_bytes_equal(bk_buf_content(&q->s->scratch), old) &&
 	    bk_hub_prefs_decode(old, &stored) == BK_OK &&
 	    /* Only SUBSCRIBE reports a pause or a loss. */
 	    stored.pause_ms == 0 && !stored.has_remote_loss;

@@ -13,7 +13,7 @@ void prefs_apply(const struct bk_hub_prefs *prefs,
     const struct bk_hub_prefs *given, struct attachment_params *p);
 /* Merge the given preferences into the old ones, and encode the result in s->scratch.
  * `creates` is true if the request creates the subscription or pattern. */
-bool prefs_merge(struct shard *s, struct bk_bytes old,
+void prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, bool creates,
     struct bk_hub_prefs *merged);
 /* Replace a subscription's preferences, and log them unless the shard is read-only.

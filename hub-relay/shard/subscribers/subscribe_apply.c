@@ -71,13 +71,12 @@ store(struct request *q)
 		q->sub->flags = q->quiet ? 0 : SUB_OPEN;
 		q->s->subscriptions++;
 		q->s->hub->counters.subscribed++;
-		if (shard_put(q->s, &r) == 0)
-			return (false);
+		(void)shard_put(q->s, &r);
 	} else if (!same) {
 		r.open = (q->sub->flags & SUB_OPEN) != 0;
-		if (topics_set_prefs(t, q->sub, prefs) == -1 ||
-		    shard_put(q->s, &r) == 0)
+		if (topics_set_prefs(t, q->sub, prefs) == -1)
 			return (false);
+		(void)shard_put(q->s, &r);
 		if (current_attachment(q) != NULL)
 			deliver_refresh(current_attachment(q));
 	}
@@ -195,8 +194,6 @@ start_attachment(const struct request *q, const struct bk_hub_prefs *prefs,
 	p.subscriber = intern_string(q->s->hub->names, q->r->subscriber);
 	a = deliver_attach(q->s->deliver, &p);
 	intern_unref(q->s->hub->names, p.subscriber);
-	if (a == NULL)
-		return (false);
 	/* With BK_SUB_EXISTING, the client reads only the retained messages. */
 	if (q->is_transient && (q->r->sub_flags & BK_SUB_EXISTING) == 0)
 		transients_note(q->s);

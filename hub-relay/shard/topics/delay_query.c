@@ -143,11 +143,10 @@ cancel_delayed(struct shard *s, struct client *c,
 		respond_when_stored(s, c, &response);
 	} else if (s->is_read_only) {
 		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NOT_WRITABLE);
-	} else if (delay_log_cancel(s, &record, n) != BK_OK ||
-	    (*n > 0 && shard_put(s, &record) == 0)) {
-		shard_fail(s, BK_ENOMEM);
-		client_respond_code(c, r->txn_id, BK_HUB_DOWN, NO_MEMORY);
 	} else {
+		delay_log_cancel(s, &record, n);
+		if (*n > 0)
+			(void)shard_put(s, &record);
 		s->hub->counters.cancelled += *n;
 		respond_when_stored(s, c, &response);
 	}

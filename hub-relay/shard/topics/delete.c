@@ -109,7 +109,7 @@ begin_wait(struct shard *s, struct deletion *d)
 
 /* Begin or continue the wait for the remote regions. Return BK_HUB_OK once they
  * have all messages that were published to the topic in this region,
- * BK_HUB_BUSY until then, and BK_HUB_DOWN when out of memory. */
+ * and BK_HUB_BUSY until then. */
 static enum bk_hub_code
 await_regions(struct shard *s, uint32_t topic)
 {
@@ -148,9 +148,8 @@ remove_topic(struct shard *s, uint32_t topic)
 	uint32_t nsubs = topics_at(s->topics, topic)->nsubs;
 	struct attachment *a;
 
-	if (shard_put(s,
-		&(struct record){.type = REC_FORGET, .topic = topic}) == 0)
-		return;
+	(void)shard_put(s,
+	    &(struct record){.type = REC_FORGET, .topic = topic});
 	/* To save memory, an idle subscriber may have no attachment.
 	 * deliver_find() recreates it, so that the next loop ends that
 	 * attachment too. */

@@ -218,8 +218,7 @@ acquire(struct shard *s, struct watcher *w, bool force)
 
 /* Return the watcher, which is the state of a client that watches a pattern,
  * for the query `q`. Create a new watcher if there is none, or if the client
- * has reconnected or restarted the listing. Return NULL when out of memory or
- * if there are too many watchers. */
+ * has reconnected or restarted the listing. Return NULL if there are too many watchers. */
 static struct watcher *
 get_watcher(struct match_query *q)
 {
@@ -232,7 +231,7 @@ get_watcher(struct match_query *q)
 	if (old != NULL && old->client == q->c &&
 	    old->generation == q->m.generation)
 		return (old);
-	if ((old == NULL && s->matching.nwatchers >= PATTERNS_MAX))
+	if (old == NULL && s->matching.nwatchers >= PATTERNS_MAX)
 		return (NULL);
 	w = xmalloc(sizeof(*w));
 	*w = (struct watcher){.client = q->c,

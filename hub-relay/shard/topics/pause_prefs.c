@@ -109,7 +109,7 @@ pause_inherit(struct shard *s, uint32_t topic, uint32_t subscriber)
 	const struct bk_hub_prefs prefs =
 	    pause_replace(s, sub->prefs, inherited(s, topic, subscriber));
 	struct bk_buf encoded = {0};
-	int r = 0;
+	int r;
 
 	xcheck(bk_hub_prefs_put(&prefs, &encoded));
 	r = topics_set_prefs(s->topics, sub, bk_buf_content(&encoded));

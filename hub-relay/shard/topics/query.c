@@ -28,7 +28,7 @@ respond_scratch(struct shard *s, struct client *c,
 }
 
 /* Encode as many of a topic's subscriptions as fit into a response, and set
- * *all if none is left out. Return false when out of memory. */
+ * *all if none is left out. Return false if their preferences are corrupt. */
 static bool
 put_subs(struct shard *s, uint32_t topic, bool *all)
 {
@@ -78,7 +78,7 @@ query_topic(struct shard *s, struct client *c, const struct bk_hub_request *r,
 	bk_buf_consume(&s->scratch2, bk_buf_len(&s->scratch2));
 	if (!put_subs(s, topic, &all)) {
 		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
+		    "the preferences of a subscription are corrupt");
 		return (NEED_NOTHING);
 	}
 	state = (struct bk_hub_topic_state){
@@ -152,15 +152,12 @@ set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 		topics_set_policy(s->topics, topic, &keep);
 		retention_record(s->retention, topic,
 		    topics_at(s->topics, topic)->last, shard_clock_ms(s), 0);
-		if (shard_put(s,
-			&(struct record){.type = REC_KEEP,
-			    .topic = topic,
-			    .keep_age_ms = keep.age_ms,
-			    .keep_bytes = keep.bytes,
-			    .keep_count = keep.count}) == 0)
-			respond_code(s, c, r->txn_id, BK_HUB_DOWN,
-			    "the hub is out of memory");
-		else
-			respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
+		(void)shard_put(s,
+		    &(struct record){.type = REC_KEEP,
+			.topic = topic,
+			.keep_age_ms = keep.age_ms,
+			.keep_bytes = keep.bytes,
+			.keep_count = keep.count});
+		respond_code(s, c, r->txn_id, BK_HUB_OK, NULL);
 	}
 }

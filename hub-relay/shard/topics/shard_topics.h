@@ -72,7 +72,7 @@ void refusal_respond(struct shard *s, struct client *c, uint64_t txn_id,
 
 /* Like shard_put_message(), for a message that only one subscriber gets. The other
  * subscriptions skip its id at once, so that it does not count towards their lag. */
-int shard_put_message_for(struct shard *s, struct record *r,
+void shard_put_message_for(struct shard *s, struct record *r,
     struct bk_hub_message *m, struct bk_bytes recipient);
 void publish(struct shard *s, struct client *c, const struct bk_hub_request *r);
 /* Append the delayed message `d`, with the body and header in `m`, to its topic. */

@@ -15,13 +15,13 @@ shard_topic(struct shard *s, struct bk_bytes name)
 	assert(s->state != SHARD_OPENING);
 	if (topic == TOPIC_NONE) {
 		topic = topics_add(s->topics, name, floor);
-		if (topic == TOPIC_NONE ||
-		    shard_put(s,
-			&(struct record){.type = REC_TOPIC,
-			    .topic = topic,
-			    .name = name,
-			    .id = floor}) == 0)
+		if (topic == TOPIC_NONE)
 			return (TOPIC_NONE);
+		(void)shard_put(s,
+		    &(struct record){.type = REC_TOPIC,
+			.topic = topic,
+			.name = name,
+			.id = floor});
 		if (match_topic(s, topic) == -1) {
 			shard_fail(s, BK_ENOMEM);
 			return (TOPIC_NONE);

@@ -28,11 +28,8 @@ static int
 put_piece(void *arg, const struct record *piece)
 {
 	struct shard *s = arg;
-	uint64_t ticket = shard_put(s, piece);
 
-	if (ticket == 0)
-		return (-1);
-	s->checkpoint.last = ticket;
+	s->checkpoint.last = shard_put(s, piece);
 	s->checkpoint.size += piece->body.len;
 	return (0);
 }
@@ -122,10 +119,8 @@ on_committed(void *arg, enum bk_status status)
 static void
 write_index(struct shard *s)
 {
-	if (index_put(s->index, log_out(s->log)) == -1)
-		shard_fail(s, BK_ENOMEM);
-	else
-		s->checkpoint.index = log_put(s->log);
+	index_put(s->index, log_out(s->log));
+	s->checkpoint.index = log_put(s->log);
 }
 
 void

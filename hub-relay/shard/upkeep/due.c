@@ -112,8 +112,6 @@ time_left(struct shard *s, int64_t now_ms)
 	return (d == NULL ? INT64_MAX :
 			    delays_due(&s->delays, d) + MARGIN_MS - now_ms);
 }
-
-/* Without memory, no round starts, and the timer tries again. */
 static void
 start_round(struct shard *s, int64_t now_ms)
 {

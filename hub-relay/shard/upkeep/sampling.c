@@ -227,7 +227,10 @@ read_message(struct shard *s, uint32_t topic, uint64_t id, struct reading *r)
 	bool done;
 
 	*r = (struct reading){0};
-	done = !bk_fiber_cancelled() && lookup_start(&l, id) == 0 &&
+	if (bk_fiber_cancelled())
+		return (false);
+	lookup_start(&l, id);
+	done =
 	    bk_event_wait(s->hub->runtime->env, &r->done, BK_FOREVER) == BK_OK;
 	lookup_fini(&l);
 	return (done && r->count > 0);

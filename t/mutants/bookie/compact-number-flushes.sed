@@ -3,4 +3,4 @@
 # test: t/unit/bookie/jobs/compact_number.c
 # case: a compaction's output sorts between the logs and the memtables
 # expect: the output precedes the active memtable
-s/else if (!store_freeze(s))/else if (false)/
+/^reserve_number/,/^}/s/store_freeze(s);/(void)s;/

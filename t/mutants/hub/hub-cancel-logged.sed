@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: all confirmed changes survive a crash
 # expect: the delayed message stays cancelled
-s/(\*n > 0 && shard_put(s, &record) == 0)/false/
+s/(void)shard_put(s, &record);/(void)record;/

@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: a delayed message survives a crash
 # expect: it still waits
-s/ && shard_put(s, r) != 0)/)/
+/(void)shard_put(s, r);/d

@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: a deletion survives a crash
 # expect: the subscription stays removed
-s/if (shard_put(s,$/if ((/
+s/(void)shard_put(s,$/(void)(/

@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: all confirmed changes survive a crash
 # expect: a repeated message keeps its id
-s/remote == 1 || r->producer == 0/true/
+s/is_remote || r->producer == 0/is_remote || true/

@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: all confirmed changes survive a crash
 # expect: the retention policy exists
-s/if (shard_put(s,$/if ((/
+s/(void)shard_put(s,$/(void)(/

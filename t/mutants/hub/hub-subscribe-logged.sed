@@ -3,4 +3,4 @@
 # test: t/unit/hub/requests/hub_durable.c
 # case: the acknowledgements before a flush survive a crash
 # expect: another hub takes over
-s/^\t\tif (shard_put(q->s, &r) == 0)/\t\tif (false)/
+/counters.subscribed++/,/^\t}/{/(void)shard_put(q->s, &r);/d}

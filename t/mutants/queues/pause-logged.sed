@@ -3,4 +3,4 @@
 # test: t/unit/hub/delivery/hub_order.c
 # case: a pause survives a crash and new preferences, and ends in time
 # expect: the next owner delivers nothing
-s/s->is_read_only || shard_put(s, &r) != 0/true/
+s/(void)shard_put(s, &r);/(void)r;/

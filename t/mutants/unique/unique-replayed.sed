@@ -2,4 +2,4 @@
 # A new owner of a shard learns the unique ids from its log.
 # expect: twice in
 # seed: 1
-s/if (remote == 1 || r->producer == 0)/if (remote == 1 || r->producer == 0 || r->number >> 62)/
+s/if (is_remote || r->producer == 0)/if (is_remote || r->producer == 0 || r->number >> 62)/

@@ -210,7 +210,7 @@ test_adds_during_flush(void)
 	    .file = LOG FILENAME_TEMPORARY,
 	    .times = -1,
 	    .error = EMFILE});
-	ok(store_freeze(f.store), "a flush begins, and is held back");
+	store_freeze(f.store);
 	is_int(st_add(&f, 1, 10), BK_OK, "another entry is added");
 	disk_fault_disarm();
 	while (f.store->frozen != NULL && bk_clock_now() < deadline)
@@ -230,7 +230,7 @@ test_stop_during_flush(void)
 	    .file = LOG FILENAME_TEMPORARY,
 	    .times = -1,
 	    .error = EMFILE});
-	ok(store_freeze(f.store), "a flush begins, and is held back");
+	store_freeze(f.store);
 	is_int(st_add(&f, 1, 10), BK_OK, "another entry is added");
 	st_close(&f);
 	disk_fault_disarm();
@@ -269,7 +269,7 @@ test_failed_merge(void)
 		st_reopen(&f);
 		is_int(st_add(&f, id, 0), BK_OK, "an entry is added");
 	}
-	ok(store_freeze(f.store), "the eighth index file is flushed");
+	store_freeze(f.store);
 	while (!f.has_failed && bk_clock_now() < deadline)
 		st_run_for(&f, BK_MS);
 	ok(f.has_failed, "the merge fails");

@@ -50,7 +50,7 @@ main(void)
 
 	/* A flush overtakes the reserved number. */
 	is_int(st_add(&f, 1, 0), BK_OK, "an entry is added");
-	ok(store_freeze(f.store), "a flush starts");
+	store_freeze(f.store);
 	await_flush();
 	check_number();
 

@@ -241,9 +241,7 @@ test_open_logs(void)
 	begin(1, 1);
 	st_close(&f);
 	for (uint32_t number = 1; number <= 2; number++)
-		if (logs == NULL ||
-		    logs_add(logs, f.ledger_dirs[0], number, 1) != 0)
-			err(1, "logs");
+		logs_add(logs, f.ledger_dirs[0], number, 1);
 	if (logs_acquire(logs, 1, true, &first) != 0)
 		err(1, "log 1");
 	logs_release(logs, &first);

@@ -241,9 +241,8 @@ test_long_path(void)
 	is_int(segment_open(dir, 1, &s, why), BK_ESYS, "a segment");
 	ok(entrylog_seed(dir, 1, &seed) == -1 && errno == ENAMETOOLONG,
 	    "an entry log");
-	ok(logs != NULL && logs_add(logs, dir, 1, 1) == 0 &&
-		logs_acquire(logs, 1, true, &use) == -1 &&
-		errno == ENAMETOOLONG,
+	logs_add(logs, dir, 1, 1);
+	ok(logs_acquire(logs, 1, true, &use) == -1 && errno == ENAMETOOLONG,
 	    "an entry log that is in use");
 	ok(segment_create(dir, SEGMENT_SIZE_MIN, 1, 1, SEGMENT_VERSION, NULL,
 	       NULL) == NULL &&

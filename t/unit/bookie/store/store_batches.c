@@ -143,7 +143,7 @@ static void
 flush(void)
 {
 	await_flush();
-	need(store_freeze(f.store));
+	store_freeze(f.store);
 	await_flush();
 }
 
@@ -344,7 +344,7 @@ test_overlaps(void)
 				crash();
 			else if (sim_random(rng, 2) == 0 &&
 			    f.store->frozen == NULL)
-				need(store_freeze(f.store));
+				store_freeze(f.store);
 			good = ok(good && check_model(&m, rng),
 			    "round %d, step %d", round, step);
 		}

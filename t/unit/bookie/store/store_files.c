@@ -50,7 +50,10 @@ wait_flush(struct store_fixture *f)
 static bool
 flush(struct store_fixture *f)
 {
-	return (wait_flush(f) && store_freeze(f->store) && wait_flush(f));
+	if (!wait_flush(f))
+		return (false);
+	store_freeze(f->store);
+	return (wait_flush(f));
 }
 
 /* Add an entry and flush it, n times. */

@@ -30,8 +30,7 @@ flush(struct store_fixture *f)
 {
 	struct store *s = f->store;
 
-	if (!store_freeze(s))
-		return (false);
+	store_freeze(s);
 	for (int i = 0; s->frozen != NULL && i < 3000; i++)
 		st_run_for(f, 10 * BK_MS);
 	return (s->frozen == NULL);

@@ -174,7 +174,7 @@ test_ageing(void)
 	begin("ageing the journal positions of ledgers keeps them durable");
 	is_int(st_add(&f, 1, 0), BK_OK, "an entry is stored");
 	f.store->aged_position -= UINT64_C(1) << 30;
-	ok(store_freeze(f.store), "a flush starts");
+	store_freeze(f.store);
 	is_int(f.store->aged_position, journal_filling(f.store->journal),
 	    "the positions are aged");
 	is_int(store_force(f.store, 1), 0, "the ledger awaits no sync");
@@ -271,7 +271,7 @@ test_undurable_removal(void)
 	is_int(st_add(&f, 1, 0), BK_OK, "an entry is stored");
 	disk_fault_arm(&(
 	    struct disk_fault){.op = DISK_WRITE, .times = -1, .error = ENOSPC});
-	ok(store_freeze(f.store), "a flush starts on a full disk");
+	store_freeze(f.store);
 	is_int(store_remove(f.store, 1), BK_OK, "the ledger is removed");
 	st_run_for(&f, FLUSH_RETRY_AFTER * 3 / 2);
 	is_int(memtable_discarded(f.store->frozen), 0,

@@ -359,7 +359,7 @@ test_batch_conflict(void)
 	st_reopen(&f);
 	(void)batch_waits(1, 5, BK_EFENCED);
 	is_int(st_add(&f, 2, 5), BK_OK, "another entry is added");
-	ok(store_freeze(f.store), "its flush starts");
+	store_freeze(f.store);
 	(void)batch_waits(2, 5, BK_EFENCED);
 
 	tap_case("a new copy of the last entry supersedes the stored batch");

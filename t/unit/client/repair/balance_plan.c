@@ -112,8 +112,7 @@ make_plan(const struct cluster *original)
 				    (struct balance_replica){l, b,
 					c.stored[l][b]};
 	}
-	if (balance_plan_make(&m, &plan) != 0)
-		abort();
+	balance_plan_make(&m, &plan);
 	return (plan);
 }
 

@@ -77,10 +77,8 @@ expecting(struct ack_fd *a, char name, uint64_t id)
 	if (t == NULL)
 		abort();
 	t->name = (uint8_t)name;
-	if (ack_tracker_add(&t->tracker, id, NULL) == -1)
-		abort();
-	else
-		ack_fd_expect(a, t);
+	ack_tracker_add(&t->tracker, id, NULL);
+	ack_fd_expect(a, t);
 	return (t);
 }
 

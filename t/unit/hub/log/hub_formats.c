@@ -164,9 +164,9 @@ fill(struct indexed_log *s, struct retention *retention)
 	t = topics_add(s->topics, bk_text_bytes("news"), 300);
 	topics_set_policy(s->topics, t, &(struct retention_policy){1, 2, 3});
 	if (topics_sub_add(s->topics, t, bk_text_bytes("me"), 200,
-		bk_text_bytes("prefs")) == NULL ||
-	    producers_record(s->producers, t, 9, 1, 300, 5000) == -1)
+		bk_text_bytes("prefs")) == NULL)
 		errx(1, "a topic");
+	producers_record(s->producers, t, 9, 1, 300, 5000);
 	retention_record(retention, t, 300, 5000, 10);
 	index_add(s->index, t, 299, (struct bk_shard_position){1, 2}, 10);
 }
@@ -185,7 +185,8 @@ index_and_snapshot(void)
 		errx(1, "a shard");
 	retention = sim_checked(retention_new(s->topics));
 	fill(s, retention);
-	format_put("index of a shard's log", index_put(s->index, &b), &b);
+	index_put(s->index, &b);
+	format_put("index of a shard's log", 0, &b);
 	retention_save(retention, &extra);
 	index_save(s->index, &extra);
 	format_put("snapshot of a shard",

@@ -155,8 +155,7 @@ want_patterns(struct client *c, uint64_t txn_id, int n, uint64_t number)
 	struct bk_buf items = {0};
 
 	while (n-- > 0)
-		if (region_item_put(&item, &items) == -1)
-			abort();
+		region_item_put(&item, &items);
 	send_query(c, txn_id, BK_HUB_REQ_INTEREST,
 	    &(struct region_msg){.number = number,
 		.items = bk_buf_content(&items),

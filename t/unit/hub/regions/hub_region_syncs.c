@@ -79,8 +79,8 @@ respond(struct repl_receiver *f, struct region_msg m)
 {
 	struct bk_buf out = {0};
 
-	if (region_msg_put(&m, &out) == -1 ||
-	    !repl_receiver_receive(f,
+	region_msg_put(&m, &out);
+	if (!repl_receiver_receive(f,
 		&(struct bk_hub_response){.result = bk_buf_content(&out)}))
 		abort();
 	bk_buf_fini(&out);
@@ -95,11 +95,11 @@ replicate_first_message(struct repl_receiver *f)
 	    .id = 1};
 	struct bk_buf message = {0}, items = {0};
 
-	if (bk_hub_message_put(&m, &message) == -1 ||
-	    region_item_put(&(struct region_item){.topic = rig_text("t"),
-				.message = bk_buf_content(&message)},
-		&items) == -1)
+	if (bk_hub_message_put(&m, &message) == -1)
 		abort();
+	region_item_put(&(struct region_item){.topic = rig_text("t"),
+			    .message = bk_buf_content(&message)},
+	    &items);
 	respond(f,
 	    (struct region_msg){.items = bk_buf_content(&items),
 		.number = interest_number,
@@ -186,8 +186,7 @@ test_follow(const char *name, uint32_t entry, uint64_t owner,
 	m.entry = entry;
 	m.term = 1;
 	m.owner = owner;
-	if (region_msg_put(&m, &out) == -1)
-		abort();
+	region_msg_put(&m, &out);
 	is_int(request_code(w.pub,
 		   (struct bk_hub_request){.type = BK_HUB_REQ_FOLLOW,
 		       .relay = bk_buf_content(&out)}),

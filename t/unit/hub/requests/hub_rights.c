@@ -90,10 +90,10 @@ put_parameter(const struct bk_hub_request *r, struct bk_buf *out)
 	case BK_HUB_REQ_FOLLOW:
 	case BK_HUB_REQ_INTEREST:
 	case BK_HUB_REQ_CONFIRM:
-		return (
-		    region_msg_put(&(struct region_msg){.region = bk_text_bytes(
-							    "far")},
-			out));
+		region_msg_put(&(struct region_msg){.region =
+							bk_text_bytes("far")},
+		    out);
+		return (0);
 	default:
 		return (0);
 	}
@@ -425,7 +425,7 @@ main(int argc, char **argv)
 	if (!records) {
 		test_region_key();
 		test_resume_list();
-		}
+	}
 	(void)close(owner);
 	bookie_process_stop(&hub, SIGKILL);
 	for (int i = 0; i < BOOKIES; i++)

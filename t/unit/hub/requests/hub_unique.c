@@ -208,12 +208,12 @@ forgotten_at(uint64_t per_second)
 {
 	struct producers *p = producers_new();
 	uint64_t id, forgotten;
-	int failed = producers_record(p, 0, 7, 1, 1, 0);
 
+	producers_record(p, 0, 7, 1, 1, 0);
 	for (uint64_t i = 1; i <= PRODUCERS_MAX + PRODUCERS_PER_TOPIC + 1; i++)
-		failed |= producers_record(p, 0, i << 8, BK_HUB_UNIQUE, i,
+		producers_record(p, 0, i << 8, BK_HUB_UNIQUE, i,
 		    (int64_t)(1000 + i * 1000 / per_second));
-	ok(!failed && producers_seen(p, 0, 7, 1, &id),
+	ok(producers_seen(p, 0, 7, 1, &id),
 	    "the oldest ordinary publisher is remembered");
 	forgotten = producers_forgotten(p);
 	producers_free(p);

@@ -524,11 +524,10 @@ test_region_messages(void)
 	tap_case("messages between regions have the expected encoding");
 	bk_buf_init(&items);
 	bk_buf_init(&out);
-	ok(region_item_put(&removed, &items) == 0 &&
-		region_item_put(&empty, &items) == 0,
-	    "two items are encoded");
+	region_item_put(&removed, &items);
+	region_item_put(&empty, &items);
 	r.items = content(&items);
-	ok(region_msg_put(&r, &out) == 0, "the message is encoded");
+	region_msg_put(&r, &out);
 	is_mem(bk_buf_head(&out), bk_buf_len(&out), bytes, sizeof(bytes) - 1,
 	    "the message has the expected bytes");
 	ok(region_msg_decode(content(&out), &r) == BK_OK &&

@@ -288,9 +288,8 @@ passes_for(const char *owner, const char *region)
 	struct end e;
 	bool passes;
 
-	must(region_msg_put(&(struct region_msg){.region =
-						     bk_text_bytes(region)},
-	    &who));
+	region_msg_put(&(struct region_msg){.region = bk_text_bytes(region)},
+	    &who);
 	dial(&e, &hub, owner, "b1");
 	response = ask_hub(&e,
 	    (struct bk_hub_request){.type = BK_HUB_REQ_FOLLOW,
