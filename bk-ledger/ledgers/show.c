@@ -256,8 +256,7 @@ json_ledger(int64_t id, const struct bk_ledger_meta *m, int32_t version,
 	json_segments(&j, m);
 	json_custom(&j, m, "properties", true);
 	json_custom(&j, m, "properties_b64", false);
-	if (bk_json_print(&j) == -1)
-		exit(bk_runtime_fail(BK_ENOMEM, "ledger %" PRId64, id));
+	xcheck(bk_json_print(&j));
 }
 
 static int
@@ -340,8 +339,7 @@ json_named_log(const char *name, const struct bk_chain *c,
 	for (size_t i = 0; i < n; i++)
 		bk_json_int(&j, NULL, ledgers[i].ledger_id);
 	bk_json_close(&j, ']');
-	if (bk_json_print(&j) == -1)
-		exit(bk_runtime_fail(BK_ENOMEM, "%s", name));
+	xcheck(bk_json_print(&j));
 }
 
 static int

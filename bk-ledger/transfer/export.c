@@ -248,8 +248,6 @@ open_ahead(struct bk_runtime *s, const struct log_contents *c)
 	    .reads_entries = true,
 	    .max_width = BK_AHEAD_WIDTH};
 
-	if (plan.ids == NULL)
-		return (NULL);
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)
 		if (p->status == BK_OK)
 			plan.ids[plan.n++] = p->ledger.ledger_id;
@@ -263,8 +261,8 @@ put_log(struct export *x, const struct log_contents *c)
 	enum bk_status status;
 	char file[PATH_MAX];
 
-	if ((x->ahead = open_ahead(x->s, c)) == NULL ||
-	    export_put_log(&x->encoder, &settings,
+	x->ahead = open_ahead(x->s, c);
+	if (export_put_log(&x->encoder, &settings,
 		(int64_t)x->progress.total) != 0)
 		return (report(x, NULL, BK_ENOMEM));
 	for (const struct log_part *p = c->parts; p < c->parts + c->n; p++)

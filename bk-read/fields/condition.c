@@ -95,8 +95,6 @@ condition_init(struct condition *c, const char *option, const char *text,
 	*c = (struct condition){option, text,
 	    xstrndup((const char *)key.data, key.len), sign->kind,
 	    sign->accepts, .ignore_case = ignore_case};
-	if (c->key == NULL)
-		return (false);
 	set_value(c, value);
 	value = (const char *)c->value.data;
 	if (c->kind == COMPARES_NUMBER &&

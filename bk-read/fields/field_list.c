@@ -170,10 +170,7 @@ field_list_new(const struct field_options *o)
 	static const char *const absent = "=\n\xff";
 	struct field_list *l = xcalloc(1, sizeof(*l));
 
-	if ((l->scanner = fields_new(o, &absent, 1)) == nullptr) {
-		free(l);
-		return (nullptr);
-	}
+	l->scanner = fields_new(o, &absent, 1);
 	l->o = o;
 	fields_watch(l->scanner, add_name, l);
 	l->scanner->object_watcher = add_members;
@@ -208,7 +205,7 @@ make_labels(struct field_list *l)
 	}
 }
 
-/* Returns the values of the names that were found, or nullptr when out of memory. */
+/* Returns the values of the names that were found. */
 static const struct bk_bytes *
 read_values(struct field_list *l, struct bk_bytes payload)
 {
@@ -218,9 +215,7 @@ read_values(struct field_list *l, struct bk_bytes payload)
 		l->reader = fields_new(l->o, l->keys, l->nkeys);
 		make_labels(l);
 	}
-	return (l->reader != nullptr ?
-		fields_read(l->reader, payload, nullptr) :
-		nullptr);
+	return (fields_read(l->reader, payload, nullptr));
 }
 
 /* Returns whether the field is an object whose members are listed in its place. */
@@ -240,7 +235,7 @@ is_parent(const struct names *names, const struct bk_bytes *values, size_t i)
 }
 
 /* Appends the object with the values that are UTF-8 or, in base64, with the others. Returns
- * the number of the values that belong in the other object, or -1 when out of memory. */
+ * the number of the values that belong in the other object. */
 static int
 put_object(struct field_list *l, const struct bk_bytes *values, bool is_base64,
     struct bk_buf *out)
@@ -248,48 +243,44 @@ put_object(struct field_list *l, const struct bk_bytes *values, bool is_base64,
 	auto put_value = is_base64 ? bk_json_base64 : bk_json_string;
 	const char *start = is_base64 ? "\"fields_b64\":{" : "\"fields\":{";
 	const size_t *offsets = l->label_offsets;
-	bool ok = true;
 	int nothers = 0;
 
 	xbuf_put(out, start, strlen(start));
-	for (size_t i = 0, n = 0; ok && i < l->found.n; i++) {
+	for (size_t i = 0, n = 0; i < l->found.n; i++) {
 		if (values[i].data == nullptr ||
 		    is_parent(&l->found, values, i))
 			continue;
-		if (values[i].len > VALUE_BYTES)
+		if (values[i].len > VALUE_BYTES) {
 			l->has_omitted = true;
-		else if (bk_utf8_valid(values[i]) == is_base64)
+		} else if (bk_utf8_valid(values[i]) == is_base64) {
 			nothers++;
-		else
-			ok = (n++ == 0 || bk_buf_put_u8(out, ',') == 0) &&
-			    bk_buf_put(out, l->labels.data + offsets[i],
-				offsets[i + 1] - offsets[i]) == 0 &&
-			    put_value(out, values[i]) == 0;
+		} else {
+			if (n++ > 0)
+				xbuf_put_u8(out, ',');
+			xbuf_put(out, l->labels.data + offsets[i],
+			    offsets[i + 1] - offsets[i]);
+			xcheck(put_value(out, values[i]));
+		}
 	}
-	if (ok) {
-		xbuf_put(out, "},", 2);
-		return (nothers);
-	}
-	return (-1);
+	xbuf_put(out, "},", 2);
+	return (nothers);
 }
 
-int
+void
 field_list_put(struct field_list *l, struct bk_bytes payload,
     struct bk_buf *out)
 {
 	const struct bk_bytes *values = nullptr;
-	int nbinary;
 
 	l->found.n = l->ngroups;
 	l->entry_bytes = payload.len;
 	l->budget = SCAN_BYTES;
 	l->has_omitted = false;
-	if (fields_read(l->scanner, payload, nullptr) == nullptr ||
-	    (l->found.n > 0 && (values = read_values(l, payload)) == nullptr) ||
-	    (nbinary = put_object(l, values, false, out)) == -1 ||
-	    (nbinary > 0 && put_object(l, values, true, out) == -1))
-		return (-1);
+	(void)fields_read(l->scanner, payload, nullptr);
+	if (l->found.n > 0)
+		values = read_values(l, payload);
+	if (put_object(l, values, false, out) > 0)
+		(void)put_object(l, values, true, out);
 	if (l->has_omitted)
 		xbuf_printf(out, "\"fields_omitted\":true,");
-	return (0);
 }

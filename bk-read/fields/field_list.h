@@ -6,12 +6,12 @@
 
 struct field_list;
 
-/* Returns nullptr when out of memory. The options are not copied. */
+/* The options are not copied. */
 struct field_list *field_list_new(const struct field_options *o);
 void field_list_free(struct field_list *l); /* Accepts nullptr. */
 /* Appends the JSON member "fields" and, if needed, "fields_b64" and "fields_omitted", each
- * with a comma. Returns 0, or -1 when out of memory. */
-int field_list_put(struct field_list *l, struct bk_bytes payload,
+ * with a comma. */
+void field_list_put(struct field_list *l, struct bk_bytes payload,
     struct bk_buf *out);
 
 #endif

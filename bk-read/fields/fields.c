@@ -46,10 +46,6 @@ fields_new(const struct field_options *o, const char *const *keys, size_t n)
 	*f = (struct fields){o, xcalloc(n, sizeof(*f->keys)),
 	    xcalloc(n, sizeof(*f->values)), n,
 	    .expressions = xcalloc(o->grep.n + 1, sizeof(*f->expressions))};
-	if (f->keys == NULL || f->values == NULL || f->expressions == NULL) {
-		fields_free(f);
-		return (NULL);
-	}
 	for (struct key *k = f->keys; k < f->keys + n; k++, keys++) {
 		k->text = *keys;
 		k->name = bk_text_bytes(k->text);

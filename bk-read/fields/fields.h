@@ -14,7 +14,7 @@ struct field_options {
 /* Only one thread at a time may use this state. */
 struct fields;
 
-/* Returns NULL when out of memory. The options and the keys' texts are not copied. */
+/* The options and the keys' texts are not copied. */
 struct fields *fields_new(const struct field_options *o,
     const char *const *keys, size_t n);
 void fields_free(struct fields *f); /* Accepts NULL. */

@@ -54,10 +54,6 @@ key_survey_new(const struct field_options *o, const char *const *keys, size_t n)
 	struct key_survey *s = xcalloc(1, sizeof(*s) + n * sizeof(bool));
 
 	*s = (struct key_survey){keys, n, n, .fields = fields_new(o, keys, n)};
-	if (s->fields == NULL) {
-		free(s);
-		return (NULL);
-	}
 	fields_watch(s->fields, note_name, s);
 	/* A group is missing only because its expression did not match. */
 	for (size_t i = 0; i < n; i++)

@@ -12,7 +12,7 @@ struct key_sighting {
 	bool may_have_names;
 };
 
-/* Returns NULL when out of memory. The arguments are not copied. */
+/* The arguments are not copied. */
 struct key_survey *key_survey_new(const struct field_options *o,
     const char *const *keys, size_t n);
 void key_survey_free(struct key_survey *s); /* Accepts NULL. */

@@ -10,8 +10,6 @@ unsigned value_forms_of(struct bk_bytes value);
  * the forms which, if an entry's value has one, show that it may be meant literally. */
 unsigned value_forms_suspected(struct bk_bytes value);
 
-/* The functions below build advice, so they ignore a lack of memory. */
-
 /* Appends an expression that matches the text. */
 void value_forms_put_literal(struct bk_buf *out, struct bk_bytes text);
 /* Appends an anchored expression for what a suspected value seems to mean. */

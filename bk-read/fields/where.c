@@ -67,24 +67,20 @@ where_new(const char *option, struct bk_opt_list conditions,
 {
 	struct where *w = xmalloc(sizeof(*w));
 	size_t n = conditions.n;
-	bool ok;
+	bool ok = true;
 
 	*w = (struct where){option, conditions, o,
 	    xcalloc(n, sizeof(*w->conditions)), xcalloc(n, sizeof(*w->keys)),
 	    .non_numbers = xcalloc(n, sizeof(*w->non_numbers)),
 	    .own_words = xcalloc(n, sizeof(*w->own_words)),
 	    .words.ignore_case = o->ignore_case};
-	ok = w->conditions != NULL && w->keys != NULL &&
-	    w->non_numbers != NULL && w->own_words != NULL;
-	/* where_free() must not touch the items of a missing array. */
-	if (!ok)
-		w->texts.n = 0;
 	for (size_t i = 0; ok && i < n; i++) {
 		ok = condition_init(&w->conditions[i], option,
 		    conditions.values[i], o->ignore_case);
 		w->keys[i] = w->conditions[i].key;
 	}
-	ok = ok && (w->fields = fields_new(o, w->keys, n)) != NULL;
+	if (ok)
+		w->fields = fields_new(o, w->keys, n);
 	for (size_t i = 0; ok && i < n; i++)
 		if (condition_is_equality(&w->conditions[i]))
 			add_words(w, i);

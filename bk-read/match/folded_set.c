@@ -100,13 +100,13 @@ list_candidates(struct bk_buf *out)
 	    bk_regex_option("find", MAY_HAVE_CASE, BK_REGEX_UTF);
 	uint8_t *all = xbuf_reserve(out, (size_t)CASES_END * UTF8_MAX);
 	bool *marks = xcalloc(CASES_END, UTF8_MAX * sizeof(*marks));
-	bool ok = all != NULL && marks != NULL;
+	bool ok;
 	size_t len = 0;
 
-	for (uint32_t c = ASCII_END; ok && c < CASES_END; c++)
+	for (uint32_t c = ASCII_END; c < CASES_END; c++)
 		if (c < SURROGATES || c >= PRIVATE_USE_END)
 			len += encode(c, all + len);
-	ok = ok &&
+	ok =
 	    bk_regex_scan(regex, (struct bk_bytes){all, len}, NULL, marks) == 1;
 	for (size_t i = 0; ok && i < len; i++)
 		if (marks[i])

@@ -249,7 +249,7 @@ matcher_new(const struct matcher_spec *spec)
 	    .further = spec->further,
 	    .further_state = spec->further_state,
 	    .failure = NO_MEMORY});
-	bool ok = m != NULL && set_alternatives(m, spec);
+	bool ok = set_alternatives(m, spec);
 
 	for (size_t i = nalternatives; ok && i < ntexts; i++)
 		ok = set_text(m, i, find.values[i - spec->list.n]);
@@ -446,8 +446,6 @@ copy_state(const void *state)
 	const struct matcher *model = state;
 	struct matcher *m = allocate(model);
 
-	if (m == NULL)
-		return (NULL);
 	m->is_copy = true;
 	allocate_expressions(m);
 	if ((m->further != NULL &&

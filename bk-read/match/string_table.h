@@ -20,8 +20,8 @@ struct string_table {
 	size_t nslots;
 };
 
-/* Returns the string's item, whose count is 0 if it is new, or NULL when out of memory.
- * The item is valid until the next call. */
+/* Returns the string's item, whose count is 0 if it is new, or NULL if the strings would
+ * exceed 4 GiB. The item is valid until the next call. */
 struct string_item *string_table_add(struct string_table *t, struct bk_bytes s);
 /* Gets the result of adding a string, and its item in the other table. Returns whether the
  * join goes on. */

@@ -272,7 +272,7 @@ checkpoint_new(struct run *run, struct output *out)
 {
 	struct checkpoint *c = xcalloc(1, sizeof(*c));
 	struct sigaction inherited;
-	bool ok;
+	bool ok = true;
 
 	c->run = run;
 	c->out = out;
@@ -282,7 +282,6 @@ checkpoint_new(struct run *run, struct output *out)
 	c->timer = xnonnull(bk_timer_new(run->s->loop, on_timer, c));
 	c->flush_timer =
 	    xnonnull(bk_timer_new(run->s->loop, on_flush_timer, c));
-	ok = c->timer != NULL && c->flush_timer != NULL;
 	for (size_t i = 0; ok && i < NSIGNALS; i++) {
 		if (sigaction(stop_signals[i], NULL, &inherited) == 0 &&
 		    inherited.sa_handler == SIG_IGN)

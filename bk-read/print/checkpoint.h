@@ -17,7 +17,7 @@ struct checkpoint_log {
 	uint64_t last_mark;
 };
 
-/* Returns NULL when out of memory. */
+/* Returns NULL if a signal cannot be watched. */
 struct checkpoint *checkpoint_new(struct run *run, struct output *out);
 void checkpoint_free(struct checkpoint *c);
 /* Queues a position for the cursor file. It is saved once the process that reads

@@ -93,7 +93,7 @@ figures_width(const struct figure_columns *c)
 	return (width);
 }
 
-bool
+void
 figures_put_columns(struct bk_buf *line, const struct figure_columns *c,
     const struct summary *s)
 {
@@ -103,7 +103,6 @@ figures_put_columns(struct bk_buf *line, const struct figure_columns *c,
 		xbuf_printf(line, "%*s", column_width(c, i),
 		    s != NULL ? format(s, i, c->ndigits, ABSENT, text) :
 				names[i]);
-	return (true);
 }
 
 double

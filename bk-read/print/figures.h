@@ -21,7 +21,7 @@ void figures_measure(struct figure_columns *c, const struct summary *s);
 /* Returns the width of all columns, each with the gap before it. */
 int figures_width(const struct figure_columns *c);
 /* Appends the columns of a measured summary, or their titles for NULL. */
-bool figures_put_columns(struct bk_buf *line, const struct figure_columns *c,
+void figures_put_columns(struct bk_buf *line, const struct figure_columns *c,
     const struct summary *s);
 /* Returns the length of a measured summary's bar, from 0 to 1. */
 double figures_share(const struct figure_columns *c, const struct summary *s);

@@ -31,31 +31,26 @@ unmark_controls(struct bk_bytes payload, bool *marks)
 	}
 }
 
-bool
+void
 highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out)
 {
 	bool *marks = xcalloc(payload.len + 1, sizeof(*marks));
-	bool ok = marks != NULL;
 
 	out->start = out->end = 0;
-	if (ok) {
-		matcher_mark(m, payload, marks);
-		unmark_controls(payload, marks);
-	}
-	for (size_t at = 0, end; ok && at < payload.len; at = end) {
+	matcher_mark(m, payload, marks);
+	unmark_controls(payload, marks);
+	for (size_t at = 0, end; at < payload.len; at = end) {
 		/* An escape sequence must not split a character of UTF-8. */
 		end = at + 1;
 		while (end < payload.len &&
 		    (marks[end] == marks[at] ||
 			continues_character(payload.data[end])))
 			end++;
-		ok =
-		    (!marks[at] ||
-			bk_buf_put(out, BOLD_RED, sizeof(BOLD_RED) - 1) == 0) &&
-		    bk_buf_put(out, payload.data + at, end - at) == 0 &&
-		    (!marks[at] ||
-			bk_buf_put(out, NORMAL, sizeof(NORMAL) - 1) == 0);
+		if (marks[at])
+			xbuf_put(out, BOLD_RED, sizeof(BOLD_RED) - 1);
+		xbuf_put(out, payload.data + at, end - at);
+		if (marks[at])
+			xbuf_put(out, NORMAL, sizeof(NORMAL) - 1);
 	}
 	free(marks);
-	return (ok);
 }

@@ -4,8 +4,7 @@
 
 #include "bk-read/match/matcher.h"
 
-/* Replaces the content of `out` with the coloured payload. Returns false when out of
- * memory. */
-bool highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out);
+/* Replaces the content of `out` with the coloured payload. */
+void highlight(struct matcher *m, struct bk_bytes payload, struct bk_buf *out);
 
 #endif

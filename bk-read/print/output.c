@@ -140,15 +140,13 @@ put_members(void *arg, struct bk_buf *b)
 		xbuf_printf(b, "\"match\":true,");
 	if (out->names && out->name != NULL)
 		xcheck(bk_json_name(b, "name", bk_text_bytes(out->name)));
-	if (bk_json_number(b, "ledger", out->ledger_id) == -1 ||
-	    bk_json_number(b, "entry", out->entry->entry_id) == -1 ||
-	    bk_json_number(b, "size", (int64_t)out->entry->payload.len) == -1)
-		return (-1);
-	if (bk_json_time(b, out->entry->time_ms) == -1)
-		return (-1);
-	return (out->field_list != NULL ?
-		field_list_put(out->field_list, out->entry->payload, b) :
-		0);
+	xcheck(bk_json_number(b, "ledger", out->ledger_id));
+	xcheck(bk_json_number(b, "entry", out->entry->entry_id));
+	xcheck(bk_json_number(b, "size", (int64_t)out->entry->payload.len));
+	xcheck(bk_json_time(b, out->entry->time_ms));
+	if (out->field_list != NULL)
+		field_list_put(out->field_list, out->entry->payload, b);
+	return (0);
 }
 
 struct output *
@@ -157,15 +155,11 @@ output_new(const struct options *o)
 	struct output *out = xcalloc(1, sizeof(*out));
 
 	/* --fields needs -J, which has no keys. */
-	if ((o->output_keys.n > 0 &&
-		(out->fields = fields_new(&o->field_options,
-		     o->output_keys.values, o->output_keys.n)) == NULL) ||
-	    (o->lists_fields &&
-		(out->field_list = field_list_new(&o->field_options)) ==
-		    NULL)) {
-		free(out);
-		return (NULL);
-	}
+	if (o->output_keys.n > 0)
+		out->fields = fields_new(&o->field_options,
+		    o->output_keys.values, o->output_keys.n);
+	if (o->lists_fields)
+		out->field_list = field_list_new(&o->field_options);
 	if (o->tally && !o->tally_json && o->printer.format != NULL)
 		out->escaper.scope = ESCAPES_ROW;
 	else if (!o->tally && out->fields != NULL && isatty(STDOUT_FILENO))
@@ -205,8 +199,6 @@ output_open(struct bk_loop *loop, const struct options *o,
 {
 	struct output *out = output_new(o);
 
-	if (out == NULL)
-		return (NULL);
 	out->drained = drained;
 	out->failed = failed;
 	out->arg = arg;
@@ -380,9 +372,10 @@ output_put(struct output *out, const struct bk_read_entry *e, int64_t ledger_id,
 	form = begin_entry(out, e, ledger_id, name, lac);
 	if (form == SHORT_HIDDEN)
 		return (!output_full(out));
-	if (out->colours != NULL && len > 0 &&
-	    highlight(out->colours, out->text, &out->coloured))
+	if (out->colours != NULL && len > 0) {
+		highlight(out->colours, out->text, &out->coloured);
 		out->text = bk_buf_content(&out->coloured);
+	}
 	if (separates && !out->in_line)
 		xbuf_printf(b, "--\n");
 	put_entry(out, b);

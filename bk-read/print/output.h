@@ -8,7 +8,7 @@
 
 struct output;
 
-/* Returns an output that can only render entries, or NULL when out of memory. */
+/* Returns an output that can only render entries. */
 struct output *output_new(const struct options *o);
 void output_free(struct output *out); /* Accepts NULL. */
 /* failed() is called when a write fails or the reader closes the pipe (EPIPE);
@@ -21,8 +21,8 @@ struct output *output_open(struct bk_loop *loop, const struct options *o,
 bool output_put(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, bool separates);
 /* Appends to `b` what -o would print for an entry, or nothing without -o. Unless the rows
- * of --tally are JSON, the text is escaped for a row, and lacks its final newline. Returns 1, 0
- * if --journal hides the entry, or -1 when out of memory. */
+ * of --tally are JSON, the text is escaped for a row, and lacks its final newline. Returns
+ * 1, or 0 if --journal hides the entry. */
 int output_render(struct output *out, const struct bk_read_entry *e,
     int64_t ledger_id, const char *name, int64_t lac, struct bk_buf *b);
 /* Warns if entries that output_render() has seen have a key of -o beyond a flaw in JSON. */

@@ -2,6 +2,7 @@
 #include "bk-read/print/period.h"
 
 #include "base/os/local_zone.h"
+#include "base/xalloc.h"
 #include "connect/runtime.h"
 #include "format/json.h"
 
@@ -27,7 +28,7 @@ print_option(const char *option, int64_t ms)
 	    clamp(ms) % 1000);
 }
 
-static int
+static void
 print_json(const struct options *o)
 {
 	struct bk_buf out = {};
@@ -45,7 +46,7 @@ print_json(const struct options *o)
 	bk_json_int(&j, "now", o->began);
 	bk_json_text_or_null(&j, "zone", bk_text_bytes(bk_tz_name(path)));
 	bk_json_int(&j, "offset", local.tm_gmtoff);
-	return (bk_json_print(&j));
+	xcheck(bk_json_print(&j));
 }
 
 int
@@ -54,8 +55,7 @@ period_print(const struct options *o)
 	bool has_since = o->since != INT64_MIN;
 
 	if (o->printer.json) {
-		if (print_json(o) == -1)
-			return (bk_runtime_fail(BK_ENOMEM, "--print-period"));
+		print_json(o);
 	} else {
 		if (has_since)
 			print_option("--since", o->since);

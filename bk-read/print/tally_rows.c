@@ -41,13 +41,12 @@ struct rows {
 	 * includes its "T". */
 	char first_time[BK_LOCAL_TIME];
 	size_t date_len;
-	bool (*format)(struct rows *r, const struct tally_row *row);
+	void (*format)(struct rows *r, const struct tally_row *row);
 };
 
-/* format_json(), format_tabs() and format_chart() append a row to r->line, and return false
- * when out of memory. */
+/* format_json(), format_tabs() and format_chart() append a row to r->line. */
 
-static bool
+static void
 format_json(struct rows *r, const struct tally_row *row)
 {
 	struct bk_json j = bk_json_begin(&r->value);
@@ -77,10 +76,9 @@ format_json(struct rows *r, const struct tally_row *row)
 		i += n == 2;
 	}
 	r->value.end = 0;
-	return (true);
 }
 
-static bool
+static void
 format_tabs(struct rows *r, const struct tally_row *row)
 {
 	xbuf_printf(&r->line, "%s%s%" PRId64, r->time, r->has_times ? "\t" : "",
@@ -91,7 +89,6 @@ format_tabs(struct rows *r, const struct tally_row *row)
 		xbuf_put_u8(&r->line, '\t');
 	xbuf_put(&r->line, row->value.data, row->value.len);
 	xbuf_put_u8(&r->line, '\n');
-	return (true);
 }
 
 /* Copies a value to r->value, with blanks for its tabs, whose width would depend on
@@ -120,7 +117,7 @@ expand_tabs(struct rows *r, struct bk_bytes value)
 	}
 }
 
-/* Shortens the value into r->value, and returns its width, or -1 when out of memory. */
+/* Shortens the value into r->value, and returns its width. */
 static int
 fit_value(struct rows *r, struct bk_bytes value, int columns)
 {
@@ -138,7 +135,7 @@ fit_value(struct rows *r, struct bk_bytes value, int columns)
 	return ((int)(width + strlen(ELLIPSIS)));
 }
 
-static bool
+static void
 format_chart(struct rows *r, const struct tally_row *row)
 {
 	double share = r->has_figures ?
@@ -148,24 +145,18 @@ format_chart(struct rows *r, const struct tally_row *row)
 	/* Every positive share has a bar. */
 	int bar = MIN(MAX((int)(share * r->bar_width + 0.5), share > 0),
 	    r->bar_width);
-	bool ok = width != -1 &&
-	    bk_buf_printf(&r->line, "%-*s%*" PRId64, r->time_width,
-		r->time + r->date_len, r->count_width, row->count) != -1 &&
-	    (!r->has_figures ||
-		figures_put_columns(&r->line, &r->figures, row->summary)) &&
-	    bk_buf_printf(&r->line, "%*s", width > 0 ? BK_TABLE_GAP : 0, "") !=
-		-1 &&
-	    bk_buf_put(&r->line, r->value.data, r->value.end) != -1;
 	int gap = BK_TABLE_GAP + r->value_width - width +
 	    (width == 0 && r->value_width > 0 ? BK_TABLE_GAP : 0);
 
-	for (int i = 0; ok && bar > 0 && i < gap + bar; i++)
+	xbuf_printf(&r->line, "%-*s%*" PRId64, r->time_width,
+	    r->time + r->date_len, r->count_width, row->count);
+	if (r->has_figures)
+		figures_put_columns(&r->line, &r->figures, row->summary);
+	xbuf_printf(&r->line, "%*s", width > 0 ? BK_TABLE_GAP : 0, "");
+	xbuf_put(&r->line, r->value.data, r->value.end);
+	for (int i = 0; bar > 0 && i < gap + bar; i++)
 		xbuf_put_u8(&r->line, i < gap ? ' ' : '#');
-	if (ok) {
-		xbuf_put_u8(&r->line, '\n');
-		return (true);
-	}
-	return (false);
+	xbuf_put_u8(&r->line, '\n');
 }
 
 static void
@@ -252,28 +243,21 @@ lay_out(struct rows *r, const struct tally *t)
 	}
 	r->bar_width = has_bars ? MAX(left - r->value_width, 0) : 0;
 }
-
-/* Prints r->line, unless formatting it has failed. */
 static bool
-print_line(struct rows *r, bool is_formatted)
+print_line(struct rows *r)
 {
-	if (is_formatted)
-		return (output_write(r->out, r->run->s->env,
-		    bk_buf_content(&r->line)));
-	run_record_status(r->run,
-	    bk_runtime_fail(BK_ENOMEM, "%s", options_tally_name(r->run->o)));
-	return (false);
+	return (output_write(r->out, r->run->s->env, bk_buf_content(&r->line)));
 }
 
 static bool
 print_titles(struct rows *r)
 {
-	return (print_line(r,
-	    bk_buf_printf(&r->line, "%-*.*s%*s", r->time_width,
-		MAX((int)r->date_len - 1, 0), r->first_time, r->count_width,
-		COUNT_TITLE) != -1 &&
-		figures_put_columns(&r->line, &r->figures, NULL) &&
-		bk_buf_put_u8(&r->line, '\n') != -1));
+	xbuf_printf(&r->line, "%-*.*s%*s", r->time_width,
+	    MAX((int)r->date_len - 1, 0), r->first_time, r->count_width,
+	    COUNT_TITLE);
+	figures_put_columns(&r->line, &r->figures, NULL);
+	xbuf_put_u8(&r->line, '\n');
+	return (print_line(r));
 }
 
 static bool
@@ -283,7 +267,8 @@ print_row(void *arg, const struct tally_row *row)
 
 	r->line.end = 0;
 	format_time(r, row);
-	return (print_line(r, r->format(r, row)));
+	r->format(r, row);
+	return (print_line(r));
 }
 
 bool

@@ -64,13 +64,12 @@ operand_check_patterns(const struct bk_opt_list *patterns)
 	}
 }
 
-int
+void
 operands_add(struct operands *list, const char *text)
 {
 	XARRAY_GROW(list->texts, list->n);
 	list->texts[list->n] = xstrdup(text);
 	list->n++;
-	return (EX_OK);
 }
 
 static bool

@@ -20,8 +20,8 @@ struct operands {
 	size_t n;
 };
 
-/* Append a copy of `text`. Report an error, and return an exit status. */
-int operands_add(struct operands *list, const char *text);
+/* Append a copy of `text`. */
+void operands_add(struct operands *list, const char *text);
 /* Fill the empty `list` with the n operands, and then as operands_match() does. */
 int operands_select(struct operands *list, struct bk_runtime *s,
     char **operands, int n, const struct bk_opt_list *patterns);
