@@ -5,8 +5,8 @@
  * client rewrites an entry with a new LAC and digest during recovery. Repair
  * overwrites a copy whose digest is wrong.
  *
- * A bookie is not told the digest type. It can recognize the two CRC types by
- * verifying them, but it cannot distinguish an HMAC from the payload.
+ * A bookie is usually not told the digest type. It can recognize the two CRC
+ * types by verifying them, but it cannot distinguish an HMAC from the payload.
  */
 #include "bk-bookied/store/duplicate.h"
 
@@ -63,4 +63,18 @@ duplicate_compare(struct bk_bytes stored, struct bk_bytes added)
 		memcmp(stored.data, added.data, BK_ENTRY_HEADER) != 0))
 		return (DUPLICATE_REPLACES);
 	return (DUPLICATE_CONFLICT);
+}
+
+enum duplicate
+duplicate_verify(const struct bk_digester *d, int64_t ledger_id,
+    struct bk_bytes stored, struct bk_bytes added)
+{
+	struct bk_entry_header header;
+	struct bk_bytes old, new;
+	bool are_intact =
+	    bk_entry_verify(d, stored, ledger_id, -1, &header, &old) == BK_OK &&
+	    bk_entry_verify(d, added, ledger_id, -1, &header, &new) == BK_OK;
+
+	return (are_intact && bk_bytes_equal(old, new) ? DUPLICATE_SAME :
+							 DUPLICATE_CONFLICT);
 }

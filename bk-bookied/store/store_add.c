@@ -179,7 +179,10 @@ check_duplicate(struct store *s, const struct store_add *add,
 		return (BK_EIO);
 	r = copy_rebuild(s, &copy, &old, &time_ms);
 	if (r == 0)
-		verdict = duplicate_compare(bk_buf_content(&old), in->bytes);
+		verdict = add->rules == NULL ?
+		    duplicate_compare(bk_buf_content(&old), in->bytes) :
+		    duplicate_verify(&add->rules->digester, l->id,
+			bk_buf_content(&old), in->bytes);
 	bk_buf_fini(&old);
 	if (time_ms != BK_TIME_UNKNOWN)
 		in->time_ms = time_ms;

@@ -43,6 +43,18 @@ load rules
 	has_lines '1 2 3 a b c original-twenty-byte'
 }
 
+@test "a recovery may write an entry back with another LAC, whatever the digest" {
+	local digest
+	two_machines
+	for digest in 1 2 3 4; do
+		new_ledger "field digest $digest"
+		answers OK "load $new" "append $chain $new" "add $b1 $new - -1 0 $now a" \
+		    "add $b1 $new - -1 1 $now b" "add $b1 $new r 0 1 $now b"
+		answers EIO "load $new" "add $b1 $new r 0 1 $now c"
+		open=$new closes OK 1
+	done
+}
+
 @test "a repeated entry does not lower the stored LAC" {
 	two_machines
 	new_ledger
