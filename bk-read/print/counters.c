@@ -26,51 +26,44 @@ probe(const struct counters *c, int32_t key)
 	return (&c->slots[i]);
 }
 
-static bool
+static void
 grow(struct counters *c)
 {
 	uint32_t nslots = c->nslots > 0 ? 2 * c->nslots : SLOTS_MIN;
 	struct counters larger = {xcalloc(nslots, sizeof(*c->slots)), c->n,
 	    nslots};
 
-	if (larger.slots == NULL)
-		return (false);
 	for (uint32_t i = 0; i < c->nslots; i++)
 		if (c->slots[i].key != 0)
 			*probe(&larger, c->slots[i].key) = c->slots[i];
 	free(c->slots);
 	*c = larger;
-	return (true);
 }
 
-bool
+void
 counters_add(struct counters *c, int32_t key, int64_t amount)
 {
 	struct counter *slot;
 
 	assert(key > 0);
-	if (4 * c->n >= 3 * c->nslots && !grow(c))
-		return (false);
+	if (4 * c->n >= 3 * c->nslots)
+		grow(c);
 	slot = probe(c, key);
 	c->n += slot->key == 0;
 	slot->key = key;
 	slot->count += amount;
-	return (true);
 }
 
-bool
+void
 counters_join(struct counters *c, const struct counters *other)
 {
 	/* The keys come in the order of their hashes, so they would crowd a smaller table. */
 	while (c->nslots < other->nslots)
-		if (!grow(c))
-			return (false);
+		grow(c);
 	for (uint32_t i = 0; i < other->nslots; i++)
-		if (other->slots[i].key != 0 &&
-		    !counters_add(c, other->slots[i].key,
-			other->slots[i].count))
-			return (false);
-	return (true);
+		if (other->slots[i].key != 0)
+			counters_add(c, other->slots[i].key,
+			    other->slots[i].count);
 }
 
 static int

@@ -15,10 +15,9 @@ struct counters {
 	uint32_t n, nslots;
 };
 
-/* Returns false when out of memory. */
-bool counters_add(struct counters *c, int32_t key, int64_t amount);
+void counters_add(struct counters *c, int32_t key, int64_t amount);
 /* Like counters_add(), for each counter of an unsorted table. */
-bool counters_join(struct counters *c, const struct counters *other);
+void counters_join(struct counters *c, const struct counters *other);
 /* Moves the counters to the first c->n slots, ordered by key. Nothing may be added later. */
 void counters_sort(struct counters *c);
 void counters_fini(struct counters *c);

@@ -49,7 +49,7 @@ add_row_if_new(struct stats *s, size_t row)
 	s->size += sizeof(*s->rows);
 }
 
-/* Returns a summary, which no longer counts in s->size, or NULL when out of memory. */
+/* Returns a summary, which no longer counts in s->size. */
 static struct summary *
 begin_change(struct stats *s, size_t row, enum amount_kind kind)
 {
@@ -62,26 +62,24 @@ begin_change(struct stats *s, size_t row, enum amount_kind kind)
 	return (*summary);
 }
 
-static bool
+static void
 add_number(struct stats *s, size_t row, enum amount_kind kind,
     const struct number *n)
 {
 	struct summary *summary = begin_change(s, row, kind);
 
-	if (summary == nullptr || !summary_add(summary, n))
-		return (false);
+	summary_add(summary, n);
 	s->size += summary_size(summary);
-	return (true);
 }
 
-bool
+void
 stats_add(struct stats *s, size_t row, const struct amount *a)
 {
 	add_row_if_new(s, row);
-	return (add_number(s, row, a->kind, &a->number));
+	add_number(s, row, a->kind, &a->number);
 }
 
-bool
+void
 stats_defer(struct stats *s, size_t row, const struct amount *a)
 {
 	const struct number *n = &a->number;
@@ -94,8 +92,10 @@ stats_defer(struct stats *s, size_t row, const struct amount *a)
 	}
 	add_row_if_new(s, row);
 	if (s->deferred_per_row[row] == DEFERRED_PER_ROW ||
-	    len > sizeof(d->digits))
-		return (add_number(s, row, a->kind, n));
+	    len > sizeof(d->digits)) {
+		add_number(s, row, a->kind, n);
+		return;
+	}
 	s->deferred_per_row[row]++;
 	XARRAY_GROW(s->deferred, s->ndeferred);
 	d = &s->deferred[s->ndeferred++];
@@ -105,39 +105,36 @@ stats_defer(struct stats *s, size_t row, const struct amount *a)
 	if (len > 0)
 		memcpy(d->digits, n->digits, len);
 	s->size += sizeof(*d);
-	return (true);
 }
 
-bool
+void
 stats_join_deferred(struct stats *s, size_t row,
     const struct deferred_amount *d)
 {
-	return (add_number(s, row, d->kind,
+	add_number(s, row, d->kind,
 	    &(struct number){d->sign, d->exponent, d->digits,
-		d->digits + d->len}));
+		d->digits + d->len});
 }
 
-static bool
+static void
 join_summary(struct stats *s, size_t row, enum amount_kind kind,
     const struct summary *other)
 {
 	struct summary *summary;
 
 	if (other == nullptr)
-		return (true);
-	if ((summary = begin_change(s, row, kind)) == nullptr ||
-	    !summary_join(summary, other))
-		return (false);
+		return;
+	summary = begin_change(s, row, kind);
+	summary_join(summary, other);
 	s->size += summary_size(summary);
-	return (true);
 }
 
-bool
+void
 stats_join_row(struct stats *s, size_t row, const struct stats_row *other)
 {
 	add_row_if_new(s, row);
-	return (join_summary(s, row, AMOUNT_NUMBER, other->numbers) &&
-	    join_summary(s, row, AMOUNT_DURATION, other->durations));
+	join_summary(s, row, AMOUNT_NUMBER, other->numbers);
+	join_summary(s, row, AMOUNT_DURATION, other->durations);
 }
 
 void

@@ -36,16 +36,15 @@ struct stats {
  * amount that the caller must pass to stats_add(). */
 bool stats_parse(struct stats *s, struct bk_bytes value, bool is_unread,
     struct amount *a);
-/* Adds an amount to a row, which is new if it equals s->nrows. Returns false when out of
- * memory. */
-bool stats_add(struct stats *s, size_t row, const struct amount *a);
+/* Adds an amount to a row, which is new if it equals s->nrows. */
+void stats_add(struct stats *s, size_t row, const struct amount *a);
 /* Like stats_add(), in a struct that will be joined to another. The first amounts of a row are
  * only stored, because that costs less than making a summary and joining it. */
-bool stats_defer(struct stats *s, size_t row, const struct amount *a);
+void stats_defer(struct stats *s, size_t row, const struct amount *a);
 /* Like stats_add(), for the summaries in a row of another struct. */
-bool stats_join_row(struct stats *s, size_t row, const struct stats_row *other);
+void stats_join_row(struct stats *s, size_t row, const struct stats_row *other);
 /* Like stats_add(), for an amount that another struct has deferred. */
-bool stats_join_deferred(struct stats *s, size_t row,
+void stats_join_deferred(struct stats *s, size_t row,
     const struct deferred_amount *d);
 /* Adds what stats_parse() has counted in `later`. */
 void stats_join_skipped(struct stats *s, const struct stats *later);

@@ -38,7 +38,7 @@ summary_accepts(const struct number *n)
 		n->end - n->digits <= LENGTH_MAX));
 }
 
-static bool
+static void
 add_to_sum(struct counters *limbs, const struct decimal *d)
 {
 	static const int weights[LIMB_DIGITS] = {1, 10, 100, 1000, 10000,
@@ -52,11 +52,9 @@ add_to_sum(struct counters *limbs, const struct decimal *d)
 		    weights[place % LIMB_DIGITS];
 		if (place % LIMB_DIGITS != 0 && i + 1 < d->n)
 			continue;
-		if (!counters_add(limbs, place / LIMB_DIGITS, limb))
-			return (false);
+		counters_add(limbs, place / LIMB_DIGITS, limb);
 		limb = 0;
 	}
-	return (true);
 }
 
 /* Rounds *d, and returns its bucket. */
@@ -110,7 +108,7 @@ add_range(struct summary *s, int64_t count, const struct number *min,
 		set_extreme(&s->max, max);
 }
 
-bool
+void
 summary_add(struct summary *s, const struct number *n)
 {
 	struct number trimmed;
@@ -120,21 +118,17 @@ summary_add(struct summary *s, const struct number *n)
 	decimal_set(&d, n);
 	trimmed = decimal_number(&d);
 	add_range(s, 1, &trimmed, &trimmed);
-	if (add_to_sum(&s->limbs, &d) &&
-	    counters_add(&s->buckets, bucket_of(&d), 1))
-		return (true);
-	return (false);
+	add_to_sum(&s->limbs, &d);
+	counters_add(&s->buckets, bucket_of(&d), 1);
 }
 
-bool
+void
 summary_join(struct summary *s, const struct summary *other)
 {
 	assert(other->count > 0);
 	add_range(s, other->count, &other->min, &other->max);
-	if (counters_join(&s->limbs, &other->limbs) &&
-	    counters_join(&s->buckets, &other->buckets))
-		return (true);
-	return (false);
+	counters_join(&s->limbs, &other->limbs);
+	counters_join(&s->buckets, &other->buckets);
 }
 
 size_t

@@ -28,10 +28,10 @@ struct summary {
 
 /* Returns whether the number's length and exponent are within the limits of a summary. */
 bool summary_accepts(const struct number *n);
-/* Adds an accepted number. Returns false when out of memory. */
-bool summary_add(struct summary *s, const struct number *n);
+/* Adds an accepted number. */
+void summary_add(struct summary *s, const struct number *n);
 /* Like summary_add(), for all numbers of a summary that is neither empty nor finished. */
-bool summary_join(struct summary *s, const struct summary *other);
+void summary_join(struct summary *s, const struct summary *other);
 /* Returns about how many bytes the summary and its allocations take. */
 size_t summary_size(const struct summary *s);
 /* Prepares for summary_figure(). No number may be added later. */

@@ -181,11 +181,12 @@ summarize_value(struct tally *t, const struct output *out,
 		(void)key_survey_add(t->stats_key, payload);
 	if (!stats_parse(&t->stats, value, is_unread, &amount))
 		return;
-	if ((item = find_item(t)) != NULL &&
-	    add(&t->stats, stats_row_of(t, item), &amount))
-		check_size(t);
-	else
+	if ((item = find_item(t)) == NULL) {
 		fail_for_memory(t);
+		return;
+	}
+	add(&t->stats, stats_row_of(t, item), &amount);
+	check_size(t);
 }
 
 int
@@ -237,17 +238,6 @@ struct join {
 	    rows; /* For each row of the part's `stats`, its row in the total. */
 };
 
-/* Returns whether the tally can go on after a step of a join. */
-static bool
-end_step(struct tally *t, bool has_succeeded)
-{
-	if (has_succeeded)
-		check_size(t);
-	else
-		fail_for_memory(t);
-	return (!t->has_failed);
-}
-
 static bool
 join_item(void *arg, struct string_item *own, const struct string_item *other)
 {
@@ -255,16 +245,19 @@ join_item(void *arg, struct string_item *own, const struct string_item *other)
 	struct tally *t = j->total;
 	size_t row = (size_t)other->count - 1;
 
-	if ((t->last = own) == nullptr)
-		return (end_step(t, false));
+	if ((t->last = own) == nullptr) {
+		fail_for_memory(t);
+		return (false);
+	}
 	if (t->run->o->stats == nullptr) {
 		own->count += other->count;
-		return (end_step(t, true));
+	} else {
+		j->rows[row] = stats_row_of(t, own);
+		stats_join_row(&t->stats, j->rows[row],
+		    &j->part->stats.rows[row]);
 	}
-	j->rows[row] = stats_row_of(t, own);
-	return (end_step(t,
-	    stats_join_row(&t->stats, j->rows[row],
-		&j->part->stats.rows[row])));
+	check_size(t);
+	return (!t->has_failed);
 }
 
 static void
@@ -274,10 +267,11 @@ join_rows(struct tally *t, const struct tally *part)
 	struct join j = {t, part, xcalloc(s->nrows + 1, sizeof(*j.rows))};
 
 	string_table_join(&t->counts, &part->counts, join_item, &j);
-	for (size_t i = 0; i < s->ndeferred && !t->has_failed; i++)
-		(void)end_step(t,
-		    stats_join_deferred(&t->stats, j.rows[s->deferred[i].row],
-			&s->deferred[i]));
+	for (size_t i = 0; i < s->ndeferred && !t->has_failed; i++) {
+		stats_join_deferred(&t->stats, j.rows[s->deferred[i].row],
+		    &s->deferred[i]);
+		check_size(t);
+	}
 	free(j.rows);
 }
 
