@@ -130,7 +130,7 @@ clear_if_corrupt(const struct bk_tree *t)
 	if (status != BK_EBADMETA)
 		return (BK_OK);
 	bk_tree_path(t, path, BK_ADMITTED_PATH);
-	xcheck(bk_admitted_encode(&l, &text));
+	xcheck(bk_admitted_encode(&l, &text) != BK_OK);
 	status = bk_node_set(t->meta, path, bk_buf_content(&text),
 	    BK_ANY_VERSION, NULL);
 	bk_buf_fini(&text);

@@ -185,7 +185,8 @@ edit(void *arg, struct bk_admitted *l)
 	if (!opt.only_rights && bk_admitted_find(l, r->key) == NULL &&
 	    (status = bk_admitted_add(l, r->name, r->key, r->rights)) != BK_OK)
 		return (status);
-	xcheck(bk_admitted_set_rights(l, r->name, r->rights, is_granted));
+	xcheck(
+	    bk_admitted_set_rights(l, r->name, r->rights, is_granted) != BK_OK);
 	return (BK_OK);
 }
 

@@ -93,7 +93,7 @@ key_survey_is_complete(const struct key_survey *s)
 static uint64_t
 bit_of(size_t key)
 {
-	return (UINT64_C(1) << key % UINT64_WIDTH);
+	return (UINT64_C(1) << key % 64);
 }
 
 bool

@@ -33,7 +33,7 @@ print_json(const struct options *o)
 {
 	struct bk_buf out = {};
 	struct bk_json j = bk_json_begin(&out);
-	time_t now = o->began / 1000;
+	time_t now = (time_t)(o->began / 1000);
 	struct tm local = {};
 	char path[PATH_MAX];
 

@@ -354,6 +354,7 @@ skip_nested(const uint8_t *p, const uint8_t *end, bool is_lenient,
 			closers[depth++] = closer_of(*p++);
 		else if ((p = skip_simple(p, end, is_lenient)) == NULL)
 			return (NULL);
+		/* cppcheck-suppress uninitvar ; the first `depth` are set. */
 		for (; depth > 0 && peek(&p, end) == closers[depth - 1]; p++) {
 			depth--;
 			opens = false;

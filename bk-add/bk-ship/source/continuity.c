@@ -403,8 +403,8 @@ static bool
 was_header_copied(const struct source *s)
 {
 	/* A file that was created just before the last run may still count as young. */
-	bool existed = !file_is_young(s, &s->live) ||
-	    s->live.birth <= s->horizon.modified;
+	bool existed =
+	    !file_is_young(s, &s->live) || s->live.birth <= s->horizon.modified;
 
 	return (s->n == 2 && s->generations[1]->live &&
 	    s->live.inode == s->horizon.inode && existed &&

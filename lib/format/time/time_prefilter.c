@@ -84,8 +84,8 @@ expand(enum bk_time_syntax syntax, const char *pattern, char *shape, size_t len)
 static void
 derive_tables(void)
 {
-	for (uint8_t i = 1; i < sizeof(CLASS_MEMBERS); i++)
-		classes[(uint8_t)CLASS_MEMBERS[i - 1]] = i;
+	for (size_t i = 1; i < sizeof(CLASS_MEMBERS); i++)
+		classes[(uint8_t)CLASS_MEMBERS[i - 1]] = (uint8_t)i;
 	memset(&classes['0'], classes['9'], 10);
 	memset(&classes['A'], classes['A'], 26);
 	memset(&classes['a'], classes['a'], 26);
