@@ -1,11 +1,10 @@
 #!/usr/bin/env bats
-# Upgrades a machine whose shipping units run release 0.7.0, with "make install".
+# Upgrades a machine whose shipping units run the newest release, with "make install".
 # limit: 300 s
 # bats file_tags=root,release
 # suite: ops
 
-# shellcheck disable=SC2016,SC2034,SC2154 # shells of the machine; variables of lib
-release=938f6ce229d5b7085f6c1e50974dbcb552f5af5e
+# shellcheck disable=SC2016,SC2154 # shells of the machine; variables of lib
 load ../../lib/shell/common
 load ../../lib/shell/examples
 load ../../lib/shell/machine
@@ -18,9 +17,9 @@ setup_file() {
 }
 
 # The logs, and the files in /var/log that they store.
-declare -gA file_of=([app.one]=app.log [single]=single.log [dir.one.a.log]=dir/a.log
+declare -gA file_of=([app.one]=app.log [dir.one.a.log]=dir/a.log
     [de.a.txt]=de/a.txt [empty.one.a.log]=empty/a.log)
-files='app.log single.log dir/a.log empty/a.log'
+files='app.log dir/a.log empty/a.log'
 shippers='bk-ship@app bk-ship-dir@dir bk-ship-dir@de bk-ship-dir@empty bk-journal'
 
 # write DAY: appends a record of two lines to each file, and writes to the journal.
@@ -49,7 +48,7 @@ has_stored() {
 }
 
 send() {
-	root "echo $1 >/dev/tcp/127.0.0.1/5140; echo $1 >/dev/tcp/127.0.0.1/5141"
+	root "echo $1 >/dev/tcp/127.0.0.1/5141"
 }
 
 # entries LOG DAY: prints the entries that are dated on this day.
@@ -57,7 +56,7 @@ entries() {
 	root "bk-read --since 2025-03-0$2 --until '2025-03-0$2 23:00' -o '[%s]' $1"
 }
 
-@test "make install refuses the removed units, and their replacements continue every log" {
+@test "the units continue every log after make install" {
 	local log
 	machines create one
 	root 'cat >/etc/bk/ship-dir-de.env' <<-'END'
@@ -70,45 +69,31 @@ entries() {
 	root 'cd /etc/bk
 	    mkdir /var/log/{dir,de,empty} /etc/systemd/system/bk-listen.socket.d
 	    printf "%s\n" LINE_TIME= MULTILINE= >ship-dir-empty.env
-	    echo OPTIONS=--history >add-app.env
 	    echo "OPTIONS=http://127.0.0.1:8514 --with-sender" >listen.env
 	    printf "%s\n" [Socket] ListenStream= ListenStream=127.0.0.1:{5141,8514} \
 		>/etc/systemd/system/bk-listen.socket.d/ports.conf'
 	write 1
 	root "systemctl enable --now bk-cluster
-	    systemctl enable --now $shippers bk-add@single bk-listen.socket
-	    systemctl start bk-receive.socket"
+	    systemctl enable --now $shippers bk-listen.socket"
 	send before
 	has_stored 1
-	soon_prints before 'bk-read received'
 	soon_prints '127.0.0.1 before' 'bk-read received.one'
 
-	root 'find /usr/local -type f -exec cksum {} +' >installed
-	run ! machines install one
-	[[ $output = *'/bk-add@single.service: bk-add@single.service is removed'* ]]
-	[[ $output = *'running: bk-receive.socket is removed'* ]]
-	[[ $output = *'/etc/bk/add-app.env:1: bk-ship --history: remove it'* ]]
-	root 'find /usr/local -type f -exec cksum {} +' | diff installed -
 	write 2
 	has_stored 2
 
-	root "systemctl disable --now bk-add@single bk-receive.socket
-	    systemctl stop $shippers
-	    echo LOG=single >/etc/bk/add-single.env
-	    : >/etc/bk/add-app.env"
+	root "systemctl stop $shippers"
 	write 3
 	rotate
 	write 4
 	machines install one
-	prints '' 'find /usr/local/lib/systemd -name "bk-add@*" -o -name "bk-receive*"'
-	root "systemctl restart bk-cluster bk-listen $shippers
-	    systemctl enable --now bk-ship@single"
+	root "systemctl restart bk-cluster bk-listen $shippers"
 	has_stored 4
 	rotate
 	write 5
 	has_stored 5
 
-	for log in app.one single dir.one.a.log empty.one.a.log; do
+	for log in app.one dir.one.a.log empty.one.a.log; do
 		[ "$(entries $log 4)" = $'[2025-03-04 10:00:00 failed\n  at frame]' ]
 	done
 	[ "$(entries de.a.txt 4)" = $'[04.03.2025 10:00:00 failed\ncontinued 4]' ]
@@ -117,13 +102,5 @@ entries() {
 	soon_prints '[request 200]' 'bk-read -n 1 -o "[%s]" empty.one.a.log'
 	root 'printf "POST / HTTP/1.0\r\nContent-Length: 5\r\n\r\nafter" >/dev/tcp/127.0.0.1/8514'
 	soon_prints $'127.0.0.1 before\n127.0.0.1 after' 'bk-read received.one'
-	root 'echo LOG=received >/etc/bk/listen.env
-	    systemctl restart bk-listen
-	    echo after >/dev/tcp/127.0.0.1/5141'
-	soon_prints $'before\nafter' 'bk-read received'
-	prints 'bk-ship bk-ship bk-journal bk-listen' \
-	    'for unit in bk-ship@app bk-ship-dir@dir bk-journal bk-listen; do
-		cat /proc/$(systemctl show -P MainPID $unit)/comm
-	    done | xargs'
 	root 'bk-ledger status'
 }
