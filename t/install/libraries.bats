@@ -44,6 +44,7 @@ install_all() {
 	    -Wl,--whole-archive build/lib/libbkwire.a -Wl,--no-whole-archive \
 	    $(pkg-config --libs libisal libmd libsodium libzstd)
 	[ "$(./a.out)" = '00000014020200000000000000000007000000000000002a 7:42' ]
+	cc -std=gnu99 -Wall -Werror -Iabsent -Ibuild/include/bkwire -fsyntax-only main.c
 }
 
 @test "libbk builds and installs from the Makefile and lib alone" {
