@@ -3,6 +3,8 @@
 #include "bk-ledger/common/command/connection.h"
 
 #include "base/log/log.h"
+#include "base/no_memory.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "config/opt/opt.h"
@@ -170,6 +172,7 @@ main(int argc, char **argv)
 	size_t i;
 
 	bk_log_init("bk-ledger", BK_LOG_WARNING, false);
+	bk_no_memory_set_handler(bk_out_of_memory);
 	bk_complete_set_source(bk_complete_from_store);
 	route_completion(argc, argv);
 	for (i = 0; argc > 1 && i < NCOMMANDS; i++)

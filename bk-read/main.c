@@ -9,6 +9,7 @@
 #include "bk-read/sources.h"
 
 #include "base/log/log.h"
+#include "base/no_memory.h"
 #include "base/os/clock.h"
 #include "base/xalloc.h"
 #include "config/opt/common.h"
@@ -339,6 +340,7 @@ main(int argc, char **argv)
 	int code;
 
 	save_address_space();
+	bk_no_memory_set_handler(bk_out_of_memory);
 	bk_complete_set_source(bk_complete_from_store);
 	options_parse(&o, argc, argv);
 	if (o.prints_period)

@@ -1,4 +1,6 @@
 /* main.c - hub-pub, which publishes its input as messages to a topic. */
+#include "base/no_memory.h"
+#include "base/xalloc.h"
 #include "config/opt/complete.h"
 #include "daemon/conn/inetd.h"
 #include "hub-pub/hint.h"
@@ -20,6 +22,7 @@ main(int argc, char **argv)
 	int status;
 
 	bk_inetd_begin_receiver("hub-pub");
+	bk_no_memory_set_handler(bk_out_of_memory);
 	bk_complete_set_source(bk_complete_from_hubs);
 	options_parse(&o, argc, argv);
 	hint_ignored(&o);

@@ -1,4 +1,6 @@
 /* main.c - hub-sub, which receives each message of its topics at least once. */
+#include "base/no_memory.h"
+#include "base/xalloc.h"
 #include "config/opt/common.h"
 #include "config/opt/complete.h"
 #include "config/opt/opt.h"
@@ -47,6 +49,7 @@ main(int argc, char **argv)
 	struct bk_buf names = {0};
 	int status, status_of_output;
 
+	bk_no_memory_set_handler(bk_out_of_memory);
 	bk_complete_set_source(bk_complete_from_hubs);
 	options_parse(&o, argc, argv);
 	(void)bk_inetd_begin(bk_common.verbose > 0);

@@ -7,6 +7,7 @@
 #include "bk-read/select/walk.h"
 
 #include "base/log/log.h"
+#include "base/xalloc.h"
 #include "bk-read/select/ahead.h"
 #include "bk-read/select/before.h"
 #include "bk-read/select/lookup.h"
@@ -407,6 +408,9 @@ static int
 report_error(struct selection *s, enum bk_status status)
 {
 	reading_drain(&s->reading);
+	/* The other logs would fail too, each with a message. */
+	if (status == BK_ENOMEM)
+		bk_out_of_memory();
 	if (s->bad_position != NULL) {
 		bk_log(BK_LOG_ERROR, "%s: position %" PRId64 ":%" PRId64 " %s",
 		    s->source.name, s->bad_position->ledger_id,

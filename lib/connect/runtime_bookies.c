@@ -322,10 +322,10 @@ list_bookies(struct bk_runtime_impl *in)
 
 	if (in->s.registry == NULL)
 		bk_runtime_watch_bookies(in);
-	if (in->s.registry == NULL)
-		return (BK_ENOMEM);
 	outer = bk_fiber_limit(env, bk_runtime_step_limit(in));
-	status = bk_event_wait(env, &in->listed, BK_FOREVER);
+	status = in->s.registry == NULL ?
+	    BK_ENOMEM :
+	    bk_event_wait(env, &in->listed, BK_FOREVER);
 	bk_fiber_unlimit(outer);
 	if (status != BK_OK)
 		bk_log(BK_LOG_ERROR, "cannot list the bookies: %s",

@@ -229,6 +229,8 @@ fail(struct bk_input *in, int status)
 static enum bk_input_result
 fail_errno(struct bk_input *in, int status)
 {
+	if (errno == ENOMEM)
+		status = EX_OSERR;
 	bk_log(BK_LOG_ERROR, "%s: %s", source_name(in, in->source),
 	    bk_access_error(source_name(in, in->source), errno));
 	return (fail(in, status));

@@ -2,6 +2,8 @@
 #include "bk-add/writer/command/parse.h"
 
 #include "base/log/log.h"
+#include "base/no_memory.h"
+#include "base/xalloc.h"
 #include "bk-add/writer/conf/host.h"
 #include "bk-add/writer/conf/log_name.h"
 #include "bk-add/writer/record/service.h"
@@ -93,6 +95,7 @@ command_parse(const struct bk_program *p, struct options *o, int argc,
 	bk_inetd_begin_receiver(p->name);
 	/* All four programs obey the settings of bk-add. */
 	bk_config_set_self("bk-add");
+	bk_no_memory_set_handler(bk_out_of_memory);
 	bk_complete_set_source(bk_complete_from_store);
 	*o = (struct options){.argv = argv};
 	return (argv + bk_opt_parse(whole_program(p), argc, argv));

@@ -14,6 +14,8 @@
 #include "loop/conn/conn_impl.h"
 #include "loop/conn/proto_detect.h"
 
+#include "base/no_memory.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,6 +77,7 @@ static void
 terminate_errno(struct bk_conn *c, int error)
 {
 	errno = error;
+	bk_no_memory_check();
 	bk_conn_terminate(c, BK_CONN_ERROR, strerror(error));
 }
 

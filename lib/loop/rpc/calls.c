@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/no_memory.h"
 
 #define CHUNK ((size_t)256)
 #define SLOT_BITS 24
@@ -44,11 +45,11 @@ add_chunk(struct bk_calls *calls)
 		errno = ENOMEM;
 		return (-1);
 	}
-	if (BK_ARRAY_GROW(calls->chunks, calls->nchunks) == -1)
+	if (BK_ARRAY_GROW(calls->chunks, calls->nchunks) == -1 ||
+	    (chunk = calloc(CHUNK, sizeof(*chunk))) == NULL) {
+		bk_no_memory_check();
 		return (-1);
-	chunk = calloc(CHUNK, sizeof(*chunk));
-	if (chunk == NULL)
-		return (-1);
+	}
 	calls->chunks[calls->nchunks++] = chunk;
 	for (size_t i = 0; i < CHUNK; i++) {
 		chunk[i].ticket = first + i;

@@ -13,6 +13,7 @@
 #include "loop/rpc/rpc.h"
 #include "env/fiber.h"
 
+#include "base/no_memory.h"
 #include "base/os/clock.h"
 #include "crypto/digest.h"
 #include "loop/rpc/rpc_impl.h"
@@ -235,6 +236,7 @@ env_send(struct bk_env *env, struct bk_peer *peer,
 	bk_timeout_start(rpc, call);
 	if (bk_link_send(call->link, call, &req) == 0)
 		return (call->ticket);
+	bk_no_memory_check();
 	saved = errno;
 	bk_rpc_discard(rpc, call);
 	errno = saved;

@@ -48,3 +48,51 @@ fail_in_turn() {
 	run -71 env LD_PRELOAD="$failing_heap" FAIL_SIZE=300000 bk-read --find-from texts log
 	[ "$output" = 'bk-read: out of memory' ]
 }
+
+# starved SIZE COMMAND...: runs the command, and fails its allocations of SIZE bytes or more.
+starved() {
+	timeout 20 env LD_PRELOAD="$failing_heap" FAIL_SIZE="$1" "${@:2}"
+}
+
+@test "a tool that cannot receive for lack of memory does not blame the server" {
+	start_hub h1 --shards 2 -E 1 -W 1 -A 1
+	hub-sub -s me -c 0 t
+	head -c 1040000 /dev/urandom | hub-pub -w t
+	run -71 starved 1000000 hub-sub --hub "tcp://127.0.0.1:${port[h1]}" -s me -c 1 t
+	[ "$output" = 'hub-sub: out of memory' ]
+	head -c 4000000 /dev/urandom >large
+	bk-add -E 1 -W 1 -A 1 -w a.1 large
+	bk-add -E 1 -W 1 -A 1 -w a.2 large
+	run -71 starved 3500000 bk-read --match 'a.*'
+	[ "$output" = 'bk-read: out of memory' ]
+	run -71 starved 3500000 bk-ledger check --deep a.1
+	[[ $output = *'out of memory' ]]
+}
+
+@test "a writer that cannot queue its input for lack of memory says so" {
+	start_hub h1 --shards 2 -E 1 -W 1 -A 1
+	hub-sub -s me -c 0 t
+	seq -f %0500g 10000 >lines
+	run -71 starved 500000 hub-pub --hub "tcp://127.0.0.1:${port[h1]}" t lines
+	[[ $output = *memory* ]]
+	head -c 1000000 /dev/zero >large
+	run -71 starved 500000 hub-pub --hub "tcp://127.0.0.1:${port[h1]}" -w t large
+	[[ $output = *memory* ]]
+}
+
+@test "a tool that cannot open its cluster for lack of memory says so" {
+	local limit failures=0
+	stop_filling_memory
+	bk-add -E 1 -W 1 -A 1 -m one log
+	for limit in {2000..7000..200}; do
+		run timeout 20 prlimit --data="${limit}000" bk-read log
+		[[ $output = one || ($status = 71 && $output = *memory*) ]] ||
+		    fail "$limit kB: bk-read exited $status: $output"
+		run -71 timeout 20 prlimit --data="${limit}000" --stack=8388608 bk-add -m two log
+		[[ $output = *memory* ]] || fail "$limit kB: $output"
+		run timeout 20 prlimit --data="${limit}000" bk-ledger status
+		[[ $output != *'cannot be used'* ]] || fail "$limit kB: $output"
+		[ "$status" -ne 71 ] || failures=$((failures + 1))
+	done
+	[ "$failures" -gt 0 ]
+}
