@@ -4,3 +4,4 @@
 # case: a recovery add replaces no entry, whatever the digest
 # expect: expected EIO
 /^check_duplicate(/,/^}/s/if (add->rules != NULL) {/if (false) {/
+/^check_duplicate(/,/^}/s/verdict = add->rules == NULL ?/verdict = true ?/
