@@ -3,4 +3,4 @@
 # test: t/system/bk-ledger/backup-target.bats
 # case: a restore changes nothing if a bookie that it needs is read-only
 # expect: cannot restore: 
-/restore_check_capacity(r)/d
+s/restore_check_capacity(r)/BK_OK/
