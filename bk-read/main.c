@@ -377,6 +377,8 @@ main(int argc, char **argv)
 	tally_fini(&tally);
 	merge_free(all.merge);
 	bk_sieve_free(all.run.sieve);
+	/* Until now, a thread may have used these for a job that was abandoned. */
+	bk_printer_fini(&o.printer);
 	subtotals_free(all.printer.counter);
 	key_survey_free(all.run.format_keys);
 	matcher_free(o.matcher);

@@ -487,7 +487,6 @@ output_close(struct output *out)
 	if (error == EPIPE)
 		error = 0;
 	bk_async_stdout_free(out->async_stdout);
-	bk_printer_fini(&out->printer);
 	output_free(out);
 	return (error);
 }

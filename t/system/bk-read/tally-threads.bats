@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # bk-read --tally and --stats on logs that are large enough for the search threads to count.
 # files: in memory
+# sanitizers
 
 # shellcheck disable=SC2154,SC2016 # variables of bats and of common.bash, and of awk
 load ../../lib/shell/common
@@ -113,4 +114,12 @@ counts() {
 	sed '120000!s/=/ /g' lines | bk-add plain
 	run -0 --separate-stderr bk-read --tally -o '%{absent}' plain
 	[[ $stderr = *"lacks the key 'absent'; its keys include n" ]]
+}
+
+@test "bk-read can exit while a thread is still counting" {
+	single_copy_cluster
+	bk-add log lines
+	for _ in {1..100}; do
+		bk-read -q --tally -o '%{k}' -c 100001 log >got
+	done
 }
