@@ -2,5 +2,5 @@
 # A pattern's new limit applies to its running workers.
 # test: t/unit/hub/requests/hub_mixed.c
 # case: a shard matches its model while all features are mixed
-# expect: a message is not delivered
+# expect: paused or beyond the limit
 s/deliver_refresh(a);/(void)0;/

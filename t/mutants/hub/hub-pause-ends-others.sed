@@ -2,5 +2,5 @@
 # The end of a timed pause resumes no other subscription.
 # test: t/unit/hub/requests/hub_mixed.c
 # case: a shard matches its model while all features are mixed
-# expect: has the wrong pause
+# expect: paused or beyond the limit
 s/if (has_expired(s, pause_of(s, subs\[i\].prefs)))/if (true)/
