@@ -132,5 +132,8 @@ main(int argc, char **argv)
 	/* With these seeds, a topic is removed between two hubs. */
 	(void)run_history(1916765200, false);
 	(void)run_history(286989631, false);
+	/* With these, a search by time and a delayed message meet an unreadable entry. */
+	(void)run_history(169, false);
+	(void)run_history(402, false);
 	return (tap_done());
 }
