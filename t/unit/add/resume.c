@@ -82,6 +82,7 @@ main(void)
 
 	tap_case("a position of a newer format is not taken for an absent one");
 	*r.found_key = '\0';
+	search.aliases_checked = true; /* That check needs a file. */
 	if (bk_ledger_meta_set_custom(&m, KEY, "99", 2) != 0)
 		err(1, "metadata");
 	is_int(examine(&search, &m), BK_ENEWER, "the search fails");
