@@ -171,4 +171,4 @@ def journal_entry() -> str:
     return json.dumps({"__REALTIME_TIMESTAMP": "1773065107000000",
                        "PRIORITY": pick("0367"),
                        pick(["level", "UNIT", "UNIT"]): "error",
-                       "MESSAGE": pick([message, message, list(encode(message))])})
+                       "MESSAGE": pick([message, message, list(encode(message)) or ""])})
