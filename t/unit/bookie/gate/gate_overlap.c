@@ -415,6 +415,14 @@ test_expiry(void)
 	is_admitted = true;
 	finish();
 
+	begin_with_two("a key that gains all rights reconnects");
+	grant("");
+	bk_trust_source_changed(trust);
+	release_writes();
+	AWAIT(r.has_ended || r.nreplies == 5);
+	is_str(r.history, "", "the connection ends first");
+	finish();
+
 	begin_with_two(
 	    "a revocation drops the calls that are not in the store");
 	is_admitted = false;

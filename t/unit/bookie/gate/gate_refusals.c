@@ -70,6 +70,17 @@ test_changed_rights(void)
 	is_int(create(&r, "/b"), BK_EUNREACHABLE, "the connection ends");
 	is_admitted = true;
 	hang_up(&r);
+
+	tap_case("a key whose rights are unknown cannot end its session");
+	end_sessions();
+	open_as(&r, "own", NULL);
+	is_admitted = false;
+	LIST_FIRST(&gate.clients)->peer.generation = 0;
+	raw_send(&r, &(struct bk_gate_frame){.type = BK_GATE_BYE});
+	AWAIT(r.has_ended);
+	is_int(gate.nsessions, 1, "the session remains");
+	is_admitted = true;
+	hang_up(&r);
 }
 
 static void

@@ -20,6 +20,8 @@ static const struct rules_case cases[] = {
 	    "get /LAYOUT" ALONE "; list -bk/names" ALONE "; get 12" ALONE,
 	    "get -bk/chains/1" ALONE,
 	    KNOWN "exists /available/1" ALONE,
+	    KNOWN "exists /underreplication/ledgers/0000/0000/0000/0001/urL0000000001 > ENONODE"
+	        ALONE,
 	    "set 12 garbage > EACCESS" ALONE,
 	    "ledger 12; delete 12 . > EACCESS" ALONE,
 	    "chain 50; create -bk/chains/50 @ > EACCESS" ALONE,
