@@ -114,7 +114,7 @@ print_method() {
 	log. confluent-kafka does not compress, reports only failed
 	deliveries, and consumes 500 lines per call. Our client compresses, and acknowledges
 	every 500th line. In the row "ack", both receive and acknowledge one line at a time.
-	In the row tag, each line is published with its number in a header.
+	To tag a line, each client publishes it with its number in a header.
 
 	"python_jobs" runs one worker whose handler acknowledges each job separately. Both
 	servers sync each published message, and neither worker waits for single
