@@ -151,9 +151,11 @@ topic_list_free(struct topic_list *l)
 struct bk_progress *
 bk_progress_new(struct bk_loop *loop, const struct bk_progress_work *work)
 {
+	static max_align_t unused;
+
 	(void)loop;
 	(void)work;
-	return (NULL);
+	return ((struct bk_progress *)&unused);
 }
 
 void
