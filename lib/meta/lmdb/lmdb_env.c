@@ -123,10 +123,7 @@ bk_lmdb_strerror(int rc)
 	/* LMDB identifies its readers by pid. It returns EAGAIN if a process in
 	 * another pid namespace has the same pid as this one. */
 	if (rc == EAGAIN)
-		return (
-		    "cannot use the embedded metadata store: a process in "
-		    "another pid namespace (container) has it open; run all "
-		    "programs in one container, or use ZooKeeper");
+		return (BK_LMDB_OTHER_NAMESPACE);
 	/* LMDB also returns EIO if a corrupt page makes it write wrongly. */
 	if (rc == EIO)
 		return ("input/output error: the disk is failing, or the store "

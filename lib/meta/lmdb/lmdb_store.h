@@ -90,6 +90,9 @@ bool bk_lmdb_full(struct bk_lmdb *store);
  * needs. If so, ENOMEM from LMDB means that it has read an absurd size. */
 bool bk_lmdb_has_memory(void);
 
+#define BK_LMDB_OTHER_NAMESPACE \
+	"cannot use the embedded metadata store: a process in another pid namespace (container) has it open; run all programs in one container, or set up a server with bk-server(8)"
+
 /* Translate an LMDB return code into a status or a message. */
 enum bk_status bk_lmdb_status(int rc);
 const char *bk_lmdb_strerror(int rc);

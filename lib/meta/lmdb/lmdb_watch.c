@@ -245,9 +245,7 @@ bk_lmdb_watch_start(struct meta_lmdb *m, const char **why)
 		return (status);
 	}
 	if (bk_lmdb_foreign_namespace(&tx)) {
-		*why = "cannot use the embedded metadata store: a process in "
-		       "another pid namespace (container) has it open; run all "
-		       "programs in one container, or use ZooKeeper";
+		*why = BK_LMDB_OTHER_NAMESPACE;
 		status = BK_ECONFIG;
 	}
 	m->seen = tx.state.zxid;

@@ -112,11 +112,8 @@ batch_reason(struct meta_lmdb *m)
 		    "write lock, held by %s",
 		    m->store->dir, bk_lmdb_lock_owner(m->store));
 	else if (m->batch.status == BK_ECONFIG)
-		(void)snprintf(reason, sizeof(reason),
-		    "%s: cannot use the embedded metadata store: a process "
-		    "in another pid namespace (container) has it open; run "
-		    "all programs in one container, or use ZooKeeper",
-		    m->store->dir);
+		(void)snprintf(reason, sizeof(reason), "%s: %s", m->store->dir,
+		    BK_LMDB_OTHER_NAMESPACE);
 	else
 		(void)snprintf(reason, sizeof(reason), "%s: %s", m->store->dir,
 		    what);

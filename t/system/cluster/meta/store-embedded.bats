@@ -70,7 +70,7 @@ waits_for_bookie() {
 	start_bookie b1
 	run --separate-stderr -78 unshare --user --map-root-user --pid --fork \
 	    --mount-proc bk-ledger list
-	[[ $stderr == *"another pid namespace"* ]]
+	[[ $stderr == *"another pid namespace"*"set up a server with bk-server(8)" ]]
 	stop b1
 	unshare --user --map-root-user --pid --fork --mount-proc \
 	    bk-ledger list
