@@ -36,7 +36,7 @@ struct early_delay {
 /* delay_log.c */
 
 /* Append a delayed message. The caller sets the topic, producer, number and time in `r`.
- * Return 0, or fail the shard and return -1 when out of memory. */
+ * Return 0, or fail the shard and return -1 if its table of delays is full. */
 int delay_log_put(struct shard *s, struct record *r, struct bk_hub_due due,
     const struct bk_hub_message *m);
 /* Apply a REC_CANCEL, and set *n to the number of messages that it ends. */

@@ -12,7 +12,7 @@
 struct sub *steer_decode(struct shard *s, struct client *c,
     const struct bk_hub_request *r, struct bk_hub_jobs_query *q,
     struct sub_key *m);
-/* Send a result once the log is stored. NULL means that memory has run out. */
+/* Send a result once the log is stored. */
 void steer_respond(struct shard *s, struct client *c, uint64_t txn_id,
     const struct bk_hub_jobs_result *result);
 void steer_serve(struct shard *s, struct client *c,

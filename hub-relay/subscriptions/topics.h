@@ -140,8 +140,8 @@ struct sub *topics_sub_find(const struct topics *t, uint32_t number,
     uint32_t name);
 /* Add a subscription, or update the position and preferences of an existing
  * one. prefs is an encoded SubscriptionPreferences; equal values are stored
- * once. Return NULL and change nothing when out of memory, or if the shard
- * would have more than 65535 distinct preferences. */
+ * once. Return NULL and change nothing if the topic has too many subscriptions,
+ * or if the shard would have more than 65535 distinct preferences. */
 struct sub *topics_sub_add(struct topics *t, uint32_t number,
     struct bk_bytes name, uint64_t consumed, struct bk_bytes prefs);
 void topics_sub_remove(struct topics *t, uint32_t number, uint32_t name);
@@ -156,7 +156,7 @@ uint32_t topics_next_prefs(const struct topics *t, uint16_t *prefs);
 /*
  * Functions for loading snapshots, which pass interned numbers instead of
  * strings. topics_prefs_intern() takes a reference and returns the value for
- * sub.prefs, or -1 when out of memory. topics_sub_put() adds a new
+ * sub.prefs, or -1 at their limit. topics_sub_put() adds a new
  * subscription. It takes over one reference to `name` and one to `prefs`, even
  * if it fails.
  */

@@ -205,7 +205,11 @@ proceed(struct page *p)
 		lookup_start(&p->lookup, result.next);
 		return;
 	}
-	steer_respond(p->s, p->client, p->txn_id, p->failed ? NULL : &result);
+	if (p->failed)
+		respond_code(p->s, p->client, p->txn_id, BK_HUB_DOWN,
+		    "the subscription's stored options are corrupt");
+	else
+		steer_respond(p->s, p->client, p->txn_id, &result);
 	deferred_free(p->request);
 }
 

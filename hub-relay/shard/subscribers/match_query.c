@@ -180,7 +180,7 @@ serve_pause(const struct match_query *q)
 			ok &= pause_subscription(s, i, sub, pause_ms);
 		}
 	if (!ok)
-		refuse(q, BK_HUB_DOWN, "the hub is out of memory");
+		refuse(q, BK_HUB_DOWN, TOO_MANY_PREFS);
 	else if (!found)
 		refuse(q, BK_HUB_NOT_SUBSCRIBED, "no such subscription");
 	else
@@ -221,7 +221,7 @@ store_one(const struct match_query *q, const struct pattern *allowed)
 	else if (!match_store(s, q->subscriber, allowed,
 		     bk_buf_content(&s->scratch)))
 		client_respond_code(q->c, q->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
+		    TOO_MANY_PREFS);
 	else
 		return (true);
 	return (false);

@@ -17,7 +17,7 @@ void prefs_merge(struct shard *s, struct bk_bytes old,
     const struct bk_hub_prefs *given, bool creates,
     struct bk_hub_prefs *merged);
 /* Replace a subscription's preferences, and log them unless the shard is read-only.
- * Return false when out of memory. */
+ * Return false at the limit on distinct preferences. */
 bool prefs_store(struct shard *s, uint32_t topic, struct sub *sub,
     const struct bk_hub_prefs *prefs);
 
@@ -56,7 +56,7 @@ void close_subscription(struct shard *s, struct client *c,
 
 /* Check that the shard can store a pause or its end. Otherwise refuse the request. */
 bool pause_is_possible(struct shard *s, struct client *c, uint64_t txn_id);
-/* Begin a pause of `pause_ms`, or end it if that is 0. Return false when out of memory. */
+/* Begin a pause of `pause_ms`, or end it if that is 0. Fail like prefs_store(). */
 bool pause_subscription(struct shard *s, uint32_t topic, struct sub *sub,
     int64_t pause_ms);
 /* Do the same for the future topics of `p`, or only for those that `part` selects. Return
@@ -79,8 +79,8 @@ void check_retained(struct shard *s, struct client *c,
 
 /* remote_loss.c */
 
-/* If a subscription is marked, warn its new consumer and clear the mark. Return false
- * when out of memory. */
+/* If a subscription is marked, warn its new consumer and clear the mark. Fail like
+ * prefs_store(). */
 bool remote_loss_notify(struct shard *s, struct client *c, uint32_t topic,
     struct sub *sub);
 

@@ -42,7 +42,7 @@ subscribe_needs_write(const struct request *q)
 }
 
 /* Create or update the subscription, and append the change to the shard's log.
- * Return false when out of memory. */
+ * Return false if the shard has reached a limit. */
 static bool
 store(struct request *q)
 {

@@ -7,8 +7,6 @@
 
 #include <stdlib.h>
 
-#define NO_MEMORY "the hub is out of memory"
-
 /* A request for one page of the list, which waits for the messages to be read. */
 struct listing {
 	struct shard *s;

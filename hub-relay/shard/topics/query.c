@@ -146,8 +146,7 @@ set_retention(struct shard *s, struct client *c, const struct bk_hub_request *r)
 	}
 	topic = shard_topic(s, r->topic);
 	if (topic == TOPIC_NONE) {
-		respond_code(s, c, r->txn_id, BK_HUB_DOWN,
-		    "the hub is out of memory");
+		respond_code(s, c, r->txn_id, BK_HUB_DOWN, TOO_MANY_TOPICS);
 	} else {
 		topics_set_policy(s->topics, topic, &keep);
 		retention_record(s->retention, topic,

@@ -525,6 +525,59 @@ test_response_backpressure(void)
 	world_end(&w);
 }
 
+/* Return true if the hub refuses the request, and names its limit on preferences. */
+static bool
+names_prefs_limit(struct client *c, struct bk_hub_request r)
+{
+	static const char limit[] = "limit of 65535 different sets";
+	struct rig_frame *f;
+	bool named;
+
+	(void)rig_send(c, r);
+	f = rig_next(c);
+	named = f != NULL && f->r.code == BK_HUB_DOWN &&
+	    memmem(f->r.text.data, f->r.text.len, limit, strlen(limit)) != NULL;
+	free(f);
+	return (named);
+}
+
+static void
+test_prefs_limit(void)
+{
+	struct bk_hub_request r = make_request(BK_HUB_REQ_SUBSCRIBE, "t", "s");
+	struct bk_hub_request pause =
+	    make_request(BK_HUB_REQ_PAUSE, "t", "old");
+	struct bk_buf query = {0};
+	struct topics *topics;
+	struct world w;
+	int32_t last = 0, prefs;
+
+	tap_case("a refusal names the limit on distinct preferences");
+	world_begin(&w);
+	is_int(subscribe_to(w.pub, "t", "old"), BK_HUB_OK, "subscribe");
+	topics = w.hub.shard->topics;
+	for (uint32_t i = 0;
+	     (prefs = topics_prefs_intern(topics,
+		  (struct bk_bytes){(const uint8_t *)&i, sizeof(i)})) != -1;
+	     i++)
+		last = prefs;
+	r.prefs.has_bound = true;
+	r.prefs.bound = 7;
+	ok(names_prefs_limit(w.pub, r), "a new subscription is refused");
+	(void)bk_hub_jobs_query_put(&(struct bk_hub_jobs_query){.subscriber =
+								    rig_text(
+									"old"),
+					.pause_ms = 1000},
+	    &query);
+	pause.relay = bk_buf_content(&query);
+	ok(names_prefs_limit(w.pub, pause), "a pause is refused");
+	topics_prefs_unref(topics, (uint16_t)last);
+	is_int(request_code(w.pub, r), BK_HUB_OK,
+	    "the subscription succeeds below the limit");
+	bk_buf_fini(&query);
+	world_end(&w);
+}
+
 int
 main(void)
 {
@@ -533,6 +586,7 @@ main(void)
 	test_one_connection();
 	test_preferences();
 	test_options_limit();
+	test_prefs_limit();
 	test_positions();
 	test_seek();
 	test_deduplication();
