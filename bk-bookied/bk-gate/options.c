@@ -15,7 +15,7 @@
 
 static const char *const examples[] = {
     "bk-ledger cluster init --cluster local:/srv/store",
-    "echo \"server $(bk-bookied --keygen key)\" > peers",
+    "k=$(bk-bookied --keygen key) && echo \"server $k\" >> peers",
     "bk-gate --cluster local:/srv/store --key-file key --peers-file peers",
     NULL,
 };

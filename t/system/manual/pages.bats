@@ -132,6 +132,18 @@ on_zookeeper() {
 	hub-pub --probe health
 }
 
+@test "the example of bk-gate --help keeps an existing key and peers file" {
+	bk-gate --help | grep -e --keygen >script
+	sh script
+	grep -q '^server [^ ]' peers
+	cp peers before
+	run ! sh script
+	cmp peers before
+	rm key
+	sh script
+	head -n 1 peers | cmp - before
+}
+
 @test "bk-bookied(8) example: SIGUSR2 makes the bookie read-only" {
 	new_cluster
 	start_bookie b1
