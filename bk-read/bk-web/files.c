@@ -5,7 +5,7 @@ static const struct file {
 	const char *name;
 	const uint8_t *text; /* This ends with a NUL. */
 } files[] = {
-/* The Makefile writes an element with #embed for each file. */
+/* The Makefile writes an element for each file. */
 #include "web_files.h"
     {},
 };

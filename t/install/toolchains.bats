@@ -31,12 +31,12 @@ spy() {
 @test "a compiler without C23 gets one message, but only if something must be compiled" {
 	local compiler
 	make_wire() { env -u MAKEFLAGS make -s -k -j4 -C "$top" BUILD="$dir/new" CFLAGS=-O0 wire "$@"; }
-	# These imitate GCC 12, which lacks the option, and GCC 14, which lacks #embed.
+	# These imitate GCC 12, which lacks the option, and a compiler that ignores it.
 	mkdir old
 	printf '#!/bin/sh\necho unrecognized option >&2\nexit 1\n' >old/cc
-	printf '#!/bin/sh\nexec cc -w -U__has_embed "$@"\n' >no-embed
-	chmod +x old/cc no-embed
-	for compiler in "$dir"/{old/cc,no-embed,absent}; do
+	printf '#!/bin/sh\nexec cc "$@" -std=c17\n' >c17
+	chmod +x old/cc c17
+	for compiler in "$dir"/{old/cc,c17,absent}; do
 		run -2 make_wire CC="$compiler"
 		[[ ${lines[0]} = "Cannot build with \"$compiler\""* ]]
 		[[ $output = *'GCC 16'*https://gcc.gnu.org/* ]]
