@@ -114,6 +114,8 @@ follows_tour() {
 	replace one
 	run_as_root < <(procedure 'Replacing a machine' | sed 's/three/one/')
 	ssh two bk-ledger bookie --retire --wait local
+	# The lost machine's shipper would cause a warning after some minutes.
+	wait_until 300 ssh two bk-ledger cluster dismiss one
 	await_health
 	ssh one 'for log in single double; do bk-read $log | cmp - <(seq 1000); done'
 	finish_past
