@@ -276,6 +276,7 @@ slot_release(struct slot *s)
 {
 	assert(s->shard != NULL);
 	bk_log(BK_LOG_DEBUG, "shard %u: releasing ownership", slot_number(s));
+	store_clock_hand_over(s->ownership);
 	s->state = SLOT_LEAVING;
 	slot_changed(s);
 	shard_release(s->shard, on_released, s);

@@ -222,6 +222,28 @@ compare_clocks(void *arg)
 	    (long long)(largest_ms / 1000));
 }
 
+static void
+start_comparison(struct ownership *o)
+{
+	struct store_clock *c = &o->store_clock;
+
+	if (c->fiber != NULL)
+		return;
+	c->offset_ms = offset_of(o, bk_host_ms);
+	c->wait = COMPARE_TICKS;
+	(void)bk_fiber_start(o->hub->runtime->env, &c->fiber, compare_clocks,
+	    o);
+}
+
+/* A machine that has just booted counts no time since the last reading; see age_clock.h.
+ * Without this reading, it would prolong the shard's pauses by up to a minute. */
+void
+store_clock_hand_over(struct ownership *o)
+{
+	if (!o->hub->runtime->client.embedded)
+		start_comparison(o);
+}
+
 void
 store_clock_tick(struct ownership *o)
 {
@@ -233,11 +255,6 @@ store_clock_tick(struct ownership *o)
 	check_local_clocks(o);
 	if (c->wait > 0)
 		c->wait--;
-	if (c->fiber != NULL ||
-	    (c->wait > 0 && llabs(offset_ms - c->offset_ms) <= TOLERANCE_MS))
-		return;
-	c->offset_ms = offset_ms;
-	c->wait = COMPARE_TICKS;
-	(void)bk_fiber_start(o->hub->runtime->env, &c->fiber, compare_clocks,
-	    o);
+	if (c->wait == 0 || llabs(offset_ms - c->offset_ms) > TOLERANCE_MS)
+		start_comparison(o);
 }

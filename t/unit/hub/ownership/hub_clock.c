@@ -11,6 +11,7 @@
 #include "hub-relay/ownership/ownership_impl.h"
 #include "hub-relay/shard/observer.h"
 #include "hub-relay/shard/shard_impl.h"
+#include "hub-relay/shard/state/shard_state.h"
 #include "hub-relay/sharing/sharing.h"
 #include "meta/ledger/tree.h"
 #include "meta/store/node.h"
@@ -484,6 +485,27 @@ test_downtime(bool is_real, unsigned snapshots)
 	end();
 }
 
+static void
+test_hand_over(void)
+{
+	int64_t date_ms;
+
+	tap_case("a handover to a machine that has just booted loses no time");
+	begin(1, false, NULL);
+	clocks.suspended_ms = DAY_MS;
+	run_for(70);
+	date_ms = next_date();
+	run_for(30);
+	store_clock_hand_over(owner);
+	rig_advance(&w.hub, 100 * BK_MS);
+	stop_hub(true);
+	clocks = (struct clocks){.paused_ms = DAY_MS};
+	start_hub(false, NULL);
+	is_int((shard_convert_date(w.hub.shard, date_ms) - date_ms) / 1000, 0,
+	    "the seconds by which a pause is prolonged");
+	end();
+}
+
 /* The samples in t/upgrade cannot hold this state, which needs a reboot. */
 static void
 test_stored_downtime(void)
@@ -591,6 +613,7 @@ main(int argc, char **argv)
 		test_downtime(true, snapshots);
 	for (unsigned snapshots = 0; snapshots < 4; snapshots++)
 		test_downtime(false, snapshots);
+	test_hand_over();
 	test_stored_downtime();
 	test_catch_up();
 	tap_case("a jump that only the claim has seen does not set the clock");
