@@ -110,6 +110,8 @@ int bk_json_time(struct bk_buf *out, int64_t ms);
  * "payload_b64":"BASE64" otherwise. */
 int bk_json_payload(struct bk_buf *out, struct bk_bytes payload);
 bool bk_utf8_valid(struct bk_bytes text);
+/* Return the length of the longest prefix that is valid UTF-8. */
+size_t bk_utf8_span(const uint8_t *p, size_t len);
 /* Return the length of the UTF-8 sequence at p, or 0 if it is invalid. Overlong
  * forms, surrogates and code points above U+10FFFF are invalid (RFC 3629). */
 size_t bk_utf8_length(const uint8_t *p, size_t left);

@@ -44,15 +44,31 @@ bk_utf8_length(const uint8_t *p, size_t left)
 	return (n);
 }
 
+size_t
+bk_utf8_span(const uint8_t *p, size_t len)
+{
+	size_t at = 0, n;
+	uint64_t word;
+
+	while (at < len) {
+		if (p[at] < 0x80 && len - at >= sizeof(word)) {
+			memcpy(&word, p + at, sizeof(word));
+			if ((word & 0x8080808080808080) == 0) {
+				at += sizeof(word);
+				continue;
+			}
+		}
+		if ((n = bk_utf8_length(p + at, len - at)) == 0)
+			break;
+		at += n;
+	}
+	return (at);
+}
+
 bool
 bk_utf8_valid(struct bk_bytes text)
 {
-	size_t n;
-
-	for (size_t i = 0; i < text.len; i += n)
-		if ((n = bk_utf8_length(text.data + i, text.len - i)) == 0)
-			return (false);
-	return (true);
+	return (bk_utf8_span(text.data, text.len) == text.len);
 }
 
 /* Return a mask with bit i set if p[i] is a quote, a backslash, a control

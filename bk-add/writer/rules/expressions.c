@@ -5,7 +5,6 @@
 #include "base/log/log.h"
 #include "base/xalloc.h"
 #include "bk-add/writer/rules/line_rules.h"
-#include "format/format.h"
 #include "format/split/regex.h"
 
 #include <inttypes.h>
@@ -100,12 +99,10 @@ rules_have_mask(void)
 	return (masks.n > 0);
 }
 
+/* Return the `result` of a search, and warn of the first failure. */
 static int
-find(struct rule_set *s, struct bk_regex *regex, struct bk_bytes line,
-    size_t from, struct bk_bytes *match)
+check_search(struct rule_set *s, struct bk_regex *regex, int result)
 {
-	int result = bk_regex_find(regex, line, from, match);
-
 	if (result == -1 && !s->has_failed) {
 		s->has_failed = true;
 		bk_log(BK_LOG_WARNING,
@@ -157,7 +154,8 @@ omit_line(struct bk_bytes whole)
 			continue;
 		do
 			has_matched =
-			    find(&omits, r->regex, line, 0, &match) == 1;
+			    check_search(&omits, r->regex,
+				bk_regex_find(r->regex, line, 0, &match)) == 1;
 		while (!has_matched && trim_return(r, &line));
 		r->entries += has_matched;
 		is_omitted |= has_matched;
@@ -215,15 +213,15 @@ mark(struct marks *m, size_t at, size_t len)
 
 static void
 mark_form(struct marks *m, struct rule *r, struct bk_regex *regex,
-    struct bk_bytes line, size_t at)
+    struct bk_regex_subject *subject, size_t at)
 {
-	struct bk_bytes match;
+	struct bk_bytes line = subject->text, match;
 	int result;
 
 	for (size_t from = 0, start; from < line.len &&
-	     (result = find(&masks, regex, line, from, &match)) != 0;
+	     (result = bk_regex_find_in(regex, subject, from, &match)) != 0;
 	     from = MAX(from + 1, start + match.len)) {
-		if (result == -1)
+		if (check_search(&masks, regex, result) == -1)
 			match = line;
 		start = (size_t)(match.data - line.data);
 		mark(m, at + start, match.len);
@@ -232,11 +230,12 @@ mark_form(struct marks *m, struct rule *r, struct bk_regex *regex,
 }
 
 static void
-mark_matches(struct marks *m, struct rule *r, struct bk_bytes line, size_t at)
+mark_matches(struct marks *m, struct rule *r, struct bk_regex_subject *line,
+    size_t at)
 {
 	mark_form(m, r, r->regex, line, at);
 	/* A match of characters ends at an invalid byte, which may lie inside a secret. */
-	if (r->bytes != NULL && !bk_utf8_valid(line))
+	if (r->bytes != NULL && !bk_regex_subject_is_utf8(line))
 		mark_form(m, r, r->bytes, line, at);
 }
 
@@ -245,13 +244,18 @@ static void
 mark_lines(struct marks *m, struct bk_bytes text)
 {
 	for (size_t at = 0, end; at < text.len; at = end + 1) {
-		end = line_end(text, at);
-		for (struct rule *r = masks.all; r < masks.all + masks.n; r++) {
-			struct bk_bytes line = {text.data + at, end - at};
+		struct bk_regex_subject line = {};
 
-			mark_matches(m, r, line, at);
-			if (trim_return(r, &line))
-				mark_matches(m, r, line, at);
+		end = line_end(text, at);
+		line.text = (struct bk_bytes){text.data + at, end - at};
+		for (struct rule *r = masks.all; r < masks.all + masks.n; r++) {
+			struct bk_bytes trimmed = line.text;
+
+			mark_matches(m, r, &line, at);
+			if (trim_return(r, &trimmed))
+				mark_matches(m, r,
+				    &(struct bk_regex_subject){.text = trimmed},
+				    at);
 		}
 	}
 }

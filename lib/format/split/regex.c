@@ -21,9 +21,9 @@ struct bk_regex {
 	/* In UTF mode, the code for subjects that are not valid UTF-8; otherwise NULL. It is
 	 * interpreted, because its machine code can miss matches in PCRE2 10.42. */
 	pcre2_code *lenient;
-	bool is_copy; /* Both codes belong to another struct. */
-	/* The expression has machine code, and its subjects need no check for UTF-8. */
-	bool is_direct;
+	bool is_copy;   /* Both codes belong to another struct. */
+	bool is_direct; /* pcre2_jit_match() can search a valid subject. */
+	bool may_anchor_text; /* The expression may contain \A, \z or \Z. */
 	uint32_t find_options;
 	pcre2_match_data *match;
 	pcre2_match_context *context;
@@ -42,6 +42,7 @@ bk_regex_copy(const struct bk_regex *r)
 	    .lenient = r->lenient,
 	    .is_copy = true,
 	    .is_direct = r->is_direct,
+	    .may_anchor_text = r->may_anchor_text,
 	    .find_options = r->find_options,
 	    .match = pcre2_match_data_create_from_pattern(r->code, NULL),
 	    .context = pcre2_match_context_create(NULL),
@@ -99,7 +100,9 @@ bk_regex_option(const char *option, const char *pattern, int mode)
 	 * such as (*UTF), can set options that pcre2_jit_match() ignores. */
 	compiled.is_direct =
 	    pcre2_jit_compile(compiled.code, PCRE2_JIT_COMPLETE) == 0 &&
-	    compiled.lenient == NULL && strncmp(pattern, "(*", 2) != 0;
+	    strncmp(pattern, "(*", 2) != 0;
+	compiled.may_anchor_text = strstr(pattern, "\\A") != nullptr ||
+	    strcasestr(pattern, "\\z") != nullptr;
 	if ((r = bk_regex_copy(&compiled)) == NULL) {
 		bk_log(BK_LOG_ERROR, "out of memory");
 		exit(EX_OSERR);
@@ -165,13 +168,33 @@ record_failure(struct bk_regex *r, int result)
 	return (-1);
 }
 
+static bool
+is_utf(const struct bk_regex *r)
+{
+	return (r->lenient != NULL);
+}
+
+/* Convert any result of PCRE2 to a result of bk_regex_find(). */
+static int
+get_match(struct bk_regex *r, int result, PCRE2_SPTR subject,
+    struct bk_bytes *match)
+{
+	const size_t *span;
+
+	if (result < 0)
+		return (record_failure(r, result));
+	span = pcre2_get_ovector_pointer(r->match);
+	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
+	return (1);
+}
+
 int
 bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match)
 {
 	PCRE2_SPTR subject = text.len > 0 ? text.data : (PCRE2_SPTR) "";
-	const size_t *span;
-	int result = (r->is_direct ? pcre2_jit_match : pcre2_match)(r->code,
+	bool is_direct = r->is_direct && !is_utf(r);
+	int result = (is_direct ? pcre2_jit_match : pcre2_match)(r->code,
 	    subject, text.len, from, r->find_options, r->match, r->context);
 
 	if (result == PCRE2_ERROR_BADUTFOFFSET ||
@@ -179,11 +202,65 @@ bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
 		result >= PCRE2_ERROR_UTF8_ERR21))
 		result = pcre2_match(r->lenient, subject, text.len, from,
 		    r->find_options, r->match, r->context);
-	if (result < 0)
-		return (record_failure(r, result));
-	span = pcre2_get_ovector_pointer(r->match);
-	*match = (struct bk_bytes){subject + span[0], span[1] - span[0]};
-	return (1);
+	return (get_match(r, result, subject, match));
+}
+
+/* Select the part that includes the offset `at`, or ends there. */
+static void
+select_part(struct bk_regex_subject *s, size_t at)
+{
+	bool restarts = !s->has_part || at < s->start;
+
+	for (; restarts || s->end < at; restarts = false) {
+		s->start = restarts ? 0 : s->end + 1;
+		s->end = s->start +
+		    bk_utf8_span(s->text.data + s->start,
+			s->text.len - s->start);
+	}
+	s->has_part = true;
+}
+
+bool
+bk_regex_subject_is_utf8(struct bk_regex_subject *s)
+{
+	if (!s->has_part)
+		select_part(s, 0);
+	return (s->end - s->start == s->text.len);
+}
+
+/* Search only the selected part, without validating it again. */
+static int
+find_in_part(struct bk_regex *r, const struct bk_regex_subject *s, size_t from,
+    struct bk_bytes *match)
+{
+	PCRE2_SPTR part = s->text.data + s->start;
+	uint32_t options = r->find_options | PCRE2_NO_UTF_CHECK |
+	    (s->start > 0 ? PCRE2_NOTBOL : 0) |
+	    (s->end < s->text.len ? PCRE2_NOTEOL : 0);
+	int result = (r->is_direct ? pcre2_jit_match : pcre2_match)(r->code,
+	    part, s->end - s->start, from - s->start, options, r->match,
+	    r->context);
+
+	return (get_match(r, result, part, match));
+}
+
+int
+bk_regex_find_in(struct bk_regex *r, struct bk_regex_subject *s, size_t from,
+    struct bk_bytes *match)
+{
+	/* An unchecked search must not start inside a character. */
+	if (!is_utf(r) || from >= s->text.len ||
+	    (s->text.data[from] & 0xc0) == 0x80)
+		return (bk_regex_find(r, s->text, from, match));
+	select_part(s, from);
+	if (bk_regex_subject_is_utf8(s))
+		return (find_in_part(r, s, from, match));
+	/* No match includes an invalid byte. The checked search thus has to find only the first
+	 * match of each part, unless an anchor could mistake the part for the whole text. */
+	if (from > s->start && !r->may_anchor_text &&
+	    find_in_part(r, s, from, match) == 1)
+		return (1);
+	return (bk_regex_find(r, s->text, from, match));
 }
 
 int
@@ -250,12 +327,6 @@ bk_regex_group(const struct bk_regex *r, struct bk_bytes text, const char *name,
 	return (false);
 }
 
-static bool
-is_utf(const struct bk_regex *r)
-{
-	return (r->lenient != NULL);
-}
-
 /* Scan a text that is valid for the expression's mode. PCRE2 would otherwise validate the
  * rest of the text for each match, which takes quadratic time. */
 static int
@@ -295,11 +366,10 @@ bk_regex_scan(struct bk_regex *r, struct bk_bytes text,
 	int result = 0, found;
 
 	/* In UTF mode no match includes an invalid byte, so scan the parts between those. */
-	for (size_t at = 0, end, n; at < text.len; at = end + 1) {
-		end = is_utf(r) ? at : text.len;
-		while (end < text.len &&
-		    (n = bk_utf8_length(text.data + end, text.len - end)) > 0)
-			end += n;
+	for (size_t at = 0, end; at < text.len; at = end + 1) {
+		end = is_utf(r) ?
+		    at + bk_utf8_span(text.data + at, text.len - at) :
+		    text.len;
 		found =
 		    scan_valid(r, (struct bk_bytes){text.data + at, end - at},
 			(at > 0 ? PCRE2_NOTBOL : 0) |

@@ -32,6 +32,21 @@ void bk_regex_free(struct bk_regex *r);
  * 0 if there is none, or -1 if the search failed, for example at a limit of PCRE2. */
 int bk_regex_find(struct bk_regex *r, struct bk_bytes text, size_t from,
     struct bk_bytes *match);
+
+/* A text for repeated searches. Set `text`, and leave the private members zero. */
+struct bk_regex_subject {
+	struct bk_bytes text;
+	/* The valid UTF-8 around the last search's offset, up to the nearest invalid bytes. */
+	size_t start, end;
+	bool has_part;
+};
+
+/* Like bk_regex_find(), which in UTF mode validates the rest of the text in each call. This
+ * function takes linear time to find all matches in turn. Expressions can share a subject. */
+int bk_regex_find_in(struct bk_regex *r, struct bk_regex_subject *subject,
+    size_t from, struct bk_bytes *match);
+/* Return whether the whole text is valid UTF-8. */
+bool bk_regex_subject_is_utf8(struct bk_regex_subject *subject);
 /* Return a byte without which no text matches the `pattern` of `r`, or -1 if none is known. */
 int bk_regex_required_byte(const struct bk_regex *r, const char *pattern);
 bool bk_regex_has_group(const struct bk_regex *r, const char *name);

@@ -248,6 +248,14 @@ test_utf8(void)
 		is_int(bk_utf8_valid(bytes_of(cases[i].text, cases[i].len)),
 		    cases[i].valid, "case %zu is %sUTF-8", i,
 		    cases[i].valid ? "" : "not ");
+	tap_case("the valid prefix ends at an invalid byte in any position");
+	for (size_t at = 0; at < 20; at++) {
+		uint8_t text[24] = "\xc3\xa9";
+
+		text[2 + at] = 0x80;
+		is_int((int)bk_utf8_span(text, sizeof(text)), (int)(2 + at),
+		    "offset %zu", 2 + at);
+	}
 }
 
 /* Escape a string one character at a time. */

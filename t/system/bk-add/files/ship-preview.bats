@@ -72,6 +72,18 @@ previews() {
 	previews 'é=a\377b c\n' 'é=*** c\n' --mask 'é=\K\S+'
 }
 
+# bats test_tags=quick
+@test "every match of characters is masked, before and after invalid bytes" {
+	local rule=(--mask '(?i)ключ=\K\p{L}+') in='Ключ=я КЛЮЧ=юг' out='Ключ=** КЛЮЧ=****'
+	previews "$in $in\n" "$out $out\n" "${rule[@]}"
+	previews "$in\377$in \200\200 $in\321\n" "$out\377$out \200\200 $out\321\n" "${rule[@]}"
+	previews "$in é\377$in é\n" "$out **\377$out **\n" "${rule[@]}" --mask '(?i)É'
+	# An invalid byte is not the start or the end of a line.
+	previews 'a é\377aé é\n' '* é\377*é **\n' --mask '(?i)a|É$'
+	previews 'aé\377aé\n' '***\377*é\n' --mask '(?i)a|(?<=^a)É'
+	previews 'aé\377aé\n' '***\377*é\n' --mask '(?i)a|(?<=\Aa)É'
+}
+
 # bats test_tags=ci
 @test "the attributes of Docker's envelope are masked" {
 	local start='{"log":"a\\n","stream":"stdout","attrs":{"A":"b","URL":"?token='
