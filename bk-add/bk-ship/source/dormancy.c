@@ -88,7 +88,8 @@ dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 	/* A newer rotated file shows that more has happened. */
 	for (const struct candidate *c = scan->files; c < scan->files + scan->n;
 	     c++)
-		if (!c->live && !c->taken && c->relation >= RELATION_LIKELY &&
+		if (!c->live && !c->taken &&
+		    source_names_version(scan->s, candidate_name(c)) &&
 		    c->membership != MEMBER_SOURCE &&
 		    c->file->info.mtime > g->p.mtime)
 			return (false);

@@ -112,6 +112,27 @@ has_released() {
 	has 4
 }
 
+# bats test_tags=quick
+@test "newer rotated files with known names show that an idle file may have lost its end" {
+	copy_and_truncate() {
+		cp logs/x.log logs/x.1.log
+		echo "$1" >logs/x.log
+	}
+	echo 1 >logs/x.log
+	touch -d '99 hours ago' logs/x.log
+	bk-ship --plain log logs/x.log
+	copy_and_truncate 2
+	touch -d '98 hours ago' logs/x.1.log
+	touch -d '97 hours ago' logs/x.log
+	bk-ship --plain log logs/x.log
+	echo lost >>logs/x.log
+	copy_and_truncate 3
+	copy_and_truncate 4
+	run -1 bk-ship --plain log logs/x.log
+	[[ $output == *'lines may be missing'*'cannot resume at byte 2 '* ]]
+	[ "$(bk-read log | xargs)" = '1 2 3 4' ]
+}
+
 @test "nightly runs are silent about files that are named after weekdays" {
 	local days=(Mon Tue Wed Thu Fri Sat Sun)
 	prepare_skips
