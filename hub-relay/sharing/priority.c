@@ -7,12 +7,52 @@
 #include "hub-relay/sharing/sharing_impl.h"
 
 #include "base/xalloc.h"
+#include "crypto/digest.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #define WAIT_MAX (5 * BK_SECOND)
 /* A read may find nothing for the worker, and then causes no event. */
 #define POLL (5 * BK_MS)
+
+/* The table is so small that names with equal hashes do no harm. */
+static uint64_t
+hash_of(struct bk_bytes topic)
+{
+	return ((uint64_t)bk_crc32c(0, topic.data, topic.len) << 20 | 1);
+}
+
+static uint32_t
+find_rank(const struct priority *p, struct bk_bytes topic)
+{
+	const uint64_t hash = hash_of(topic);
+	const struct bk_hash_slot *slot = NULL;
+
+	while ((slot = bk_hash_table_find(&p->ranks, hash, slot)) != NULL)
+		if (bk_bytes_equal(p->topics[slot->value], topic))
+			return ((uint32_t)slot->value);
+	return (BK_HUB_RANK_LAST);
+}
+
+/* A topic that is listed twice keeps its first rank. */
+static void
+index_order(struct priority *p)
+{
+	struct bk_hash_slot *slot;
+	struct bk_bytes topic;
+	struct bk_cursor c;
+
+	bk_cursor_init(&c, bk_buf_head(&p->order), bk_buf_len(&p->order));
+	for (uint32_t rank = 0; bk_hub_order_next(&c, &topic); rank++) {
+		assert(rank < BK_HUB_ORDER_MAX);
+		if (find_rank(p, topic) != BK_HUB_RANK_LAST)
+			continue;
+		p->topics[rank] = topic;
+		slot = xnonnull(bk_hash_table_add(&p->ranks, hash_of(topic)));
+		slot->value = rank;
+	}
+}
 
 struct priority *
 priority_new(struct bk_env *env, struct bk_bytes order,
@@ -22,6 +62,7 @@ priority_new(struct bk_env *env, struct bk_bytes order,
 
 	p->env = env;
 	xbuf_put(&p->order, order.data, order.len);
+	index_order(p);
 	p->timer = xnonnull(env->ops->timer_new(env, resume, arg));
 	return (p);
 }
@@ -33,6 +74,7 @@ priority_free(struct priority *p)
 		return;
 	if (p->timer != NULL)
 		p->env->ops->timer_free(p->timer);
+	bk_hash_table_fini(&p->ranks);
 	bk_buf_fini(&p->order);
 	free(p);
 }
@@ -40,8 +82,7 @@ priority_free(struct priority *p)
 uint32_t
 priority_rank(const struct priority *p, const struct attachment *a)
 {
-	return (
-	    bk_hub_order_rank(bk_buf_content(&p->order), attachment_topic(a)));
+	return (find_rank(p, attachment_topic(a)));
 }
 
 void

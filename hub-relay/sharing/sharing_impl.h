@@ -13,6 +13,7 @@
 #ifndef HUB_SHARING_IMPL_H
 #define HUB_SHARING_IMPL_H
 
+#include "base/hash_table.h"
 #include "hub-relay/index/lookup.h"
 #include "hub-relay/sharing/sharing.h"
 #include "wire/hedwig/hedwig_priority.h"
@@ -20,6 +21,10 @@
 /* The state of a worker that has an order of topics. */
 struct priority {
 	struct bk_buf order;
+	/* The names in `order`, indexed by rank. */
+	struct bk_bytes topics[BK_HUB_ORDER_MAX];
+	/* Maps the hash of a name to its rank. Each job needs the ranks of all topics. */
+	struct bk_hash_table ranks;
 	struct bk_env *env;
 	struct bk_timer *timer; /* calls worker_resume() */
 	/* When the worker stops waiting for a job that is being loaded, or 0. */
@@ -219,7 +224,7 @@ void queue_refill(struct queue *q);
 
 /* priority.c */
 
-/* Copy an order of topics. The timer calls resume(arg). */
+/* Copy a valid order of topics. The timer calls resume(arg). */
 struct priority *priority_new(struct bk_env *env, struct bk_bytes order,
     void (*resume)(void *arg), void *arg);
 void priority_free(struct priority *p);

@@ -1,5 +1,5 @@
 /*
- * hub_order.c - the limit per topic, and pauses.
+ * hub_order.c - the limit per topic, pauses, and the ranks of topics.
  *
  * The bookies store nothing until simulated time passes, so is_waiting() shows what a hub
  * does before its log is stored.
@@ -489,6 +489,39 @@ test_patterns(void)
 	is_int((int)next_job(a), 1, "the part's pause ends by itself");
 }
 
+static void
+test_ranks(void)
+{
+	/* The first and third names have the same CRC-32C. */
+	static const char *const topics[] = {"vrsvxkqp", "t", "edknxurb",
+	    "unlisted"};
+	const size_t count = sizeof(topics) / sizeof(*topics);
+
+	begin(
+	    "a topic's rank is its first place in the order, whatever its hash");
+	worker_set_order(a, hub.runtime->env,
+	    rig_text("\10vrsvxkqp\1t\10edknxurb\10vrsvxkqp"));
+	for (size_t i = count; i-- > 0;) {
+		struct bk_hub_request r =
+		    make_request(BK_HUB_REQ_SUBSCRIBE, topics[i], "s");
+
+		r.sub_flags = BK_SUB_EXTENDED | BK_SUB_RESUME;
+		r.role = BK_ROLE_WORKER;
+		r.producer = 1;
+		is_int(request_code(a, r), BK_HUB_OK, "the worker subscribes");
+		publish_many(admin, topics[i], 1);
+	}
+	rig_advance(&hub, 100 * BK_MS);
+	worker_set_credit(a, count);
+	for (size_t i = 0; i < count; i++) {
+		struct rig_frame *f = rig_next(a);
+
+		ok(f != NULL && bk_bytes_equal(f->r.topic, rig_text(topics[i])),
+		    "the most urgent job comes next");
+		free(f);
+	}
+}
+
 int
 main(void)
 {
@@ -504,6 +537,7 @@ main(void)
 	test_lower_limit();
 	test_pause();
 	test_patterns();
+	test_ranks();
 	kill_hub();
 	rig_finish(cluster);
 	return (tap_done());
