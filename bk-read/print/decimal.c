@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 /* A number that would need more zeros than these is printed with an exponent. */
-static const char zeros[] = "00000000000000000000";
+#define PADDING_MAX 20
 #define SHARE_DIGITS 6
 
 static void
@@ -96,26 +96,35 @@ decimal_share(const struct decimal *part, const struct decimal *whole)
 	return (numerator / denominator);
 }
 
+/* Writes the digits with a point after the first `whole`, and pads them with zeros up to
+ * that point. Returns the end of the text. */
+static char *
+put_digits(char *p, const struct decimal *d, int whole)
+{
+	if (whole <= 0)
+		*p++ = '0';
+	for (int i = MIN(whole, 0); i < MAX(whole, d->n); i++) {
+		if (i == whole)
+			*p++ = '.';
+		*p++ = (char)('0' + digit_at(d, i));
+	}
+	return (p);
+}
+
+/* --stats prints seven figures in each row, so the usual forms avoid the cost of snprintf(). */
 void
 decimal_print(const struct decimal *d, char text[DECIMAL_TEXT])
 {
-	const char *sign = d->sign < 0 ? "-" : "";
-	const char *digits = (const char *)d->digits;
-	int n = d->n, whole = d->exponent;
-	int padding = whole > 0 ? whole - n : -whole;
+	int whole = d->n > 0 ? d->exponent : 0;
+	int padding = whole > 0 ? whole - d->n : -whole;
+	char *p = text;
 
-	if (n == 0)
-		(void)snprintf(text, DECIMAL_TEXT, "0");
-	else if (padding > (int)strlen(zeros))
-		(void)snprintf(text, DECIMAL_TEXT, "%s%c%s%.*se%d", sign,
-		    *digits, n > 1 ? "." : "", n - 1, digits + 1, whole - 1);
-	else if (whole <= 0)
-		(void)snprintf(text, DECIMAL_TEXT, "%s0.%.*s%.*s", sign,
-		    padding, zeros, n, digits);
-	else if (whole < n)
-		(void)snprintf(text, DECIMAL_TEXT, "%s%.*s.%.*s", sign, whole,
-		    digits, n - whole, digits + whole);
-	else
-		(void)snprintf(text, DECIMAL_TEXT, "%s%.*s%.*s", sign, n,
-		    digits, padding, zeros);
+	if (d->n > 0 && d->sign < 0)
+		*p++ = '-';
+	if (padding <= PADDING_MAX) {
+		*put_digits(p, d, whole) = '\0';
+		return;
+	}
+	p = put_digits(p, d, 1);
+	(void)snprintf(p, (size_t)(text + DECIMAL_TEXT - p), "e%d", whole - 1);
 }

@@ -45,9 +45,12 @@ figures_put_tabs(struct bk_buf *line, const struct summary *s)
 {
 	char text[DECIMAL_TEXT];
 
-	for (enum figure i = 0; i < FIGURES; i++)
-		xbuf_printf(line, "\t%s",
-		    format(s, i, DECIMAL_DIGITS, ABSENT, text));
+	for (enum figure i = 0; i < FIGURES; i++) {
+		const char *figure = format(s, i, DECIMAL_DIGITS, ABSENT, text);
+
+		xbuf_put_u8(line, '\t');
+		xbuf_put(line, figure, strlen(figure));
+	}
 }
 
 /* Only a positive p99 has a bar. */

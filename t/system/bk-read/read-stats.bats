@@ -74,6 +74,15 @@ on_terminal() {
 	[[ $stderr = *"skipped 2 entries "*"'1e1000'; its length or exponent is beyond the limits"* ]]
 }
 
+@test "a figure has an exponent only if it would need more than 20 zeros" {
+	local zeros=00000000000000000000 pair f
+	for pair in 12e20:12$zeros 12e21:1.2e22 -12e-22:-0.${zeros}12 -12e-23:-1.2e-22 \
+	    -0.0:0 .5:0.5 -12.50:-12.5; do
+		f=${pair#*:}
+		gives "1 $f $f $f $f $f $f $f" "${pair%:*}"
+	done
+}
+
 # bats test_tags=quick
 @test "durations count as seconds, and only the more frequent kind is summarized" {
 	gives '4 3690.25008 0.00008 922.56252 0.25 3600 3600 3600' 250ms 80µs 1m30s 1h
