@@ -30,7 +30,9 @@ export async function eventually(get, wanted) {
 export function launch() {
   // The filling of fresh memory is meant for our own programs, and slows the browser down.
   const env = { ...process.env, GLIBC_TUNABLES: "", MALLOC_PERTURB_: "0" };
-  return chromium.launch({ executablePath: shell("command -v chromium").trim(), env, args: ["--disable-gpu", "--disable-quic"] });
+  // Under load, Chromium may end the animation of a scrolling key before anything has moved.
+  const args = ["--disable-gpu", "--disable-quic", "--disable-smooth-scrolling"];
+  return chromium.launch({ executablePath: shell("command -v chromium").trim(), env, args });
 }
 
 export class User {

@@ -355,11 +355,8 @@ async function load() {
   await user.sees(".opened h3 small", /5,242,748 bytes/);
   await user.sees(".neighbours .current .log", "app");
   assert.ok((await size()) < 100_000);
-  // The key starts an animation, which a busy browser may drop before it has scrolled.
-  await eventually(async () => {
-    await page.locator(".whole").press("End");
-    return (await user.texts(".whole > div")).length > 1;
-  }, true);
+  await page.locator(".whole").press("End");
+  await eventually(async () => (await user.texts(".whole > div")).length > 1, true);
 
   await page.getByLabel("Words").fill("line");
   await user.click("Live");
