@@ -27,7 +27,8 @@
 
 /* A usual line stays within these limits. */
 static constexpr int USUAL_DEPTH = 4;
-static constexpr size_t USUAL_KEYS = 32; /* in an inner object */
+static constexpr size_t USUAL_KEYS = 32;     /* in an inner object */
+static constexpr size_t USUAL_KEY_LEN = 128; /* of a key with escapes */
 static constexpr size_t USUAL_DIGITS = 100;
 
 /* The known members of a line, as JSON texts. A missing one is empty. */
@@ -203,7 +204,7 @@ get_parts(struct json_line *j, const struct members *line)
 		"the key \"payload\" or \"payload_b64\" is missing");
 }
 
-/* The functions below recognize a usual line. It is valid JSON, its keys have no escapes,
+/* The functions below recognize a usual line. It is valid JSON, its keys have no NUL byte,
  * and those of an inner object are distinct. */
 
 static bool
@@ -219,7 +220,29 @@ has_usual_bytes(struct bk_bytes text)
 	    bk_json_has_valid_escapes(text));
 }
 
-/* NaN and Infinity are not JSON, and a long number or an exponent may overflow. */
+/* Decode a key's escapes into `space`. Return false if the key is unusual. */
+static bool
+decode_key(struct bk_json_member *m, uint8_t space[static USUAL_KEY_LEN])
+{
+	if (!m->key_has_escapes)
+		return (true);
+	if (m->key.len > USUAL_KEY_LEN)
+		return (false);
+	m->key = (struct bk_bytes){space, bk_json_unescape(m->key, space)};
+	return (memchr(space, '\0', m->key.len) == nullptr);
+}
+
+/* Return whether a number ends at the offset `at` with an exponent of at most two digits. */
+static bool
+is_small_exponent(struct bk_bytes number, size_t at)
+{
+	size_t rest = number.len - at - 1;
+
+	return (tolower(number.data[at]) == 'e' &&
+	    (rest <= 2 || (rest == 3 && !isdigit(number.data[at + 1]))));
+}
+
+/* NaN and Infinity are not JSON, and a long number or a large exponent may overflow. */
 static bool
 is_usual_scalar(struct bk_bytes value)
 {
@@ -228,7 +251,7 @@ is_usual_scalar(struct bk_bytes value)
 	if (type == '"' || islower(type))
 		return (true);
 	for (size_t i = 0; i < value.len; i++)
-		if (value.data[i] > '9')
+		if (value.data[i] > '9' && !is_small_exponent(value, i))
 			return (false);
 	return (value.len <= USUAL_DIGITS);
 }
@@ -236,6 +259,7 @@ is_usual_scalar(struct bk_bytes value)
 static bool
 is_usual_value(struct bk_bytes value, int depth)
 {
+	uint8_t space[USUAL_KEYS][USUAL_KEY_LEN];
 	struct bk_bytes keys[USUAL_KEYS];
 	struct bk_json_scan scan;
 	size_t n = 0;
@@ -246,7 +270,7 @@ is_usual_value(struct bk_bytes value, int depth)
 		return (false);
 	scan = bk_json_scan(value);
 	for (struct bk_json_member m; bk_json_next(&scan, &m);) {
-		if (m.key_has_escapes || n == USUAL_KEYS ||
+		if (n == USUAL_KEYS || !decode_key(&m, space[n]) ||
 		    !is_usual_value(m.value, depth + 1))
 			return (false);
 		for (size_t i = 0; i < n; i++)
@@ -283,10 +307,11 @@ find_members(struct bk_bytes text, struct members *line)
 {
 	struct bk_json_scan scan = bk_json_scan(text);
 	bool is_usual = scan.closer == '}';
+	uint8_t space[USUAL_KEY_LEN];
 
 	*line = (struct members){};
 	for (struct bk_json_member m; bk_json_next(&scan, &m);) {
-		is_usual = is_usual && !m.key_has_escapes &&
+		is_usual = is_usual && decode_key(&m, space) &&
 		    is_usual_value(m.value, 1);
 		note_member(line, &m);
 	}

@@ -2,7 +2,6 @@
 #include "format/json_scan.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 
 #ifdef __SSE2__
 #include <emmintrin.h>
@@ -66,14 +65,16 @@ bk_json_string_end(const uint8_t *quote, const uint8_t *end)
 static long
 hex_escape(const uint8_t *p, const uint8_t *end, char letter, int n)
 {
-	char digits[9] = "";
+	uint32_t value = 0;
 
 	if (end - p < 2 + n || p[0] != '\\' || p[1] != (uint8_t)letter)
 		return (-1);
-	for (int i = 0; i < n; i++)
-		if (!isxdigit((uint8_t)(digits[i] = (char)p[2 + i])))
+	for (p += 2; n-- > 0; p++) {
+		if (!isxdigit(*p))
 			return (-1);
-	return (strtol(digits, NULL, 16));
+		value = value << 4 | ((*p & 0xfU) + (*p > '9' ? 9 : 0));
+	}
+	return (value <= INT32_MAX ? (long)value : -1);
 }
 
 bool

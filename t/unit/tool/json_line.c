@@ -40,9 +40,10 @@ put_value(struct bk_buf *out, int depth)
 {
 	static const char *const scalars[] = {"0", "-0", "-1", "1.5", "17e11",
 	    "1800000000000.001", "99999999999999999999", "1e999", "1e-999",
-	    "NaN", "-Infinity", "true", "null"};
+	    "1e-07", "2E+12", "1e309", "1e", "1e+", "1e1e", "NaN", "-Infinity",
+	    "true", "null"};
 	static const char *const keys[] = {"k", "k", "l", "m", "k_b64",
-	    "\\u006b", "\\u0000", ""};
+	    "\\u006b", "\\u006C", "\xc3\xa9", "\\u00e9", "\\u0000", ""};
 	size_t kind = depth > 5 ? 2 + below(6) : below(8);
 
 	if (kind < 2) {
