@@ -232,7 +232,7 @@ decode_key(struct bk_json_member *m, uint8_t space[static USUAL_KEY_LEN])
 	return (memchr(space, '\0', m->key.len) == nullptr);
 }
 
-/* Return whether a number ends at the offset `at` with an exponent of at most two digits. */
+/* Return whether an exponent of at most two digits begins at the offset `at`. */
 static bool
 is_small_exponent(struct bk_bytes number, size_t at)
 {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-/* A number that would need more zeros than these is printed with an exponent. */
+/* A number that would need more padding zeros than this is printed with an exponent. */
 #define PADDING_MAX 20
 #define SHARE_DIGITS 6
 

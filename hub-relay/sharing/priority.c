@@ -16,7 +16,8 @@
 /* A read may find nothing for the worker, and then causes no event. */
 #define POLL (5 * BK_MS)
 
-/* The table is so small that names with equal hashes do no harm. */
+/* The table chooses a slot by the bits above the lowest 20, and reserves 0. With so few
+ * names, an unkeyed hash is safe. */
 static uint64_t
 hash_of(struct bk_bytes topic)
 {

@@ -23,7 +23,7 @@ struct priority {
 	struct bk_buf order;
 	/* The names in `order`, indexed by rank. */
 	struct bk_bytes topics[BK_HUB_ORDER_MAX];
-	/* Maps the hash of a name to its rank. Each job needs the ranks of all topics. */
+	/* Maps the hash of a name to its rank. Assigning one job looks up every topic. */
 	struct bk_hash_table ranks;
 	struct bk_env *env;
 	struct bk_timer *timer; /* calls worker_resume() */

@@ -1,18 +1,10 @@
 /* escape.c - parses and writes backslash escapes. */
 #include "format/format.h"
 
+#include "base/text/hex_digit.h"
 #include "base/text/printable.h"
 
 #include <string.h>
-
-static int
-hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return (c - '0');
-	c |= 0x20;
-	return (c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1);
-}
 
 int
 bk_escape_parse(const char **text)
@@ -22,8 +14,8 @@ bk_escape_parse(const char **text)
 	int high, low;
 
 	if (*t == 'x') {
-		if ((high = hex_digit(t[1])) == -1 ||
-		    (low = hex_digit(t[2])) == -1)
+		if ((high = bk_hex_digit((uint8_t)t[1])) == -1 ||
+		    (low = bk_hex_digit((uint8_t)t[2])) == -1)
 			return (-1);
 		*text = t + 3;
 		return (high << 4 | low);

@@ -1,7 +1,7 @@
 /* json_scan.c - finds the strings, members and values of JSON, and decodes escapes. */
 #include "format/json_scan.h"
 
-#include <ctype.h>
+#include "base/text/hex_digit.h"
 
 #ifdef __SSE2__
 #include <emmintrin.h>
@@ -70,10 +70,13 @@ hex_escape(const uint8_t *p, const uint8_t *end, char letter, int n)
 	if (end - p < 2 + n || p[0] != '\\' || p[1] != (uint8_t)letter)
 		return (-1);
 	for (p += 2; n-- > 0; p++) {
-		if (!isxdigit(*p))
+		int digit = bk_hex_digit(*p);
+
+		if (digit == -1)
 			return (-1);
-		value = value << 4 | ((*p & 0xfU) + (*p > '9' ? 9 : 0));
+		value = value << 4 | (uint32_t)digit;
 	}
+	/* Eight digits may overflow a 32-bit long. */
 	return (value <= INT32_MAX ? (long)value : -1);
 }
 

@@ -91,7 +91,7 @@ is_shipped() { bk-read files.web | cmp -s - shipped; }
 	touch app.log
 	old start shipper exec_on web bk-ship -F files.web app.log
 	old start web_add as_web add_rolling app.web
-	# The first upgraded server runs the current commands against the others' gates.
+	# Current clients also use the old gates, as on the first server that is upgraded.
 	new start server_add add_rolling servers
 	await_progress web_add server_add
 	old start web_read exec_on web bk-read -F servers
@@ -108,16 +108,7 @@ is_shipped() { bk-read files.web | cmp -s - shipped; }
 		is_refused revoked
 		[ -z "$name" ] || upgrade_daemon "$name"
 	done
-	touch enough
-	for name in web_add server_add publish; do
-		await $name
-		[ "$status" -eq 0 ]
-		cmp $name.out <(seq "$(wc -l <$name.out)")
-	done
-	wait_until 60 cmp -s web_read.out server_add.out
-	wait_until 60 cmp -s server_read.out web_add.out
-	all_received() { sort -nu receive.out | cmp -s - publish.out; }
-	wait_until 60 all_received
+	finish_load server_add web_read web_add server_read
 	# The admitted machine is upgraded last, with a line that is not yet shipped.
 	stop shipper KILL
 	echo unread | tee -a shipped >>app.log

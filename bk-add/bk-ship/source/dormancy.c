@@ -78,6 +78,17 @@ dormancy_load(struct source *s, const struct position *p)
 		g->dormant = bk_wall_ms() / 1000 - p->idle_at < TRUSTED_SECONDS;
 }
 
+static bool
+is_newer_version(const struct source *s, const struct candidate *c,
+    const struct generation *g)
+{
+	bool is_unclaimed =
+	    !c->live && !c->taken && c->membership != MEMBER_SOURCE;
+
+	return (is_unclaimed && c->file->info.mtime > g->p.mtime &&
+	    source_names_version(s, candidate_name(c)));
+}
+
 bool
 dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 {
@@ -88,10 +99,7 @@ dormancy_explains_loss(const struct scan *scan, const struct generation *g)
 	/* A newer rotated file shows that more has happened. */
 	for (const struct candidate *c = scan->files; c < scan->files + scan->n;
 	     c++)
-		if (!c->live && !c->taken &&
-		    source_names_version(scan->s, candidate_name(c)) &&
-		    c->membership != MEMBER_SOURCE &&
-		    c->file->info.mtime > g->p.mtime)
+		if (is_newer_version(scan->s, c, g))
 			return (false);
 	if (scan->live != NULL && candidate_has_inode_of(scan->live, g))
 		return (true);

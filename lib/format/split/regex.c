@@ -174,6 +174,12 @@ is_utf(const struct bk_regex *r)
 	return (r->lenient != NULL);
 }
 
+static bool
+is_inside_character(struct bk_bytes text, size_t at)
+{
+	return (at < text.len && (text.data[at] & 0xc0) == 0x80);
+}
+
 /* Convert any result of PCRE2 to a result of bk_regex_find(). */
 static int
 get_match(struct bk_regex *r, int result, PCRE2_SPTR subject,
@@ -250,7 +256,7 @@ bk_regex_find_in(struct bk_regex *r, struct bk_regex_subject *s, size_t from,
 {
 	/* An unchecked search must not start inside a character. */
 	if (!is_utf(r) || from >= s->text.len ||
-	    (s->text.data[from] & 0xc0) == 0x80)
+	    is_inside_character(s->text, from))
 		return (bk_regex_find(r, s->text, from, match));
 	select_part(s, from);
 	if (bk_regex_subject_is_utf8(s))
@@ -352,8 +358,7 @@ scan_valid(struct bk_regex *r, struct bk_bytes text, uint32_t options,
 			from = span[1] > from ? span[1] : from + 1;
 		}
 		/* A search must not start inside a character. */
-		while (is_utf(r) && from < text.len &&
-		    (text.data[from] & 0xc0) == 0x80)
+		while (is_utf(r) && is_inside_character(text, from))
 			from++;
 	}
 	return (found);

@@ -42,7 +42,9 @@ struct bk_regex_subject {
 };
 
 /* Like bk_regex_find(), which in UTF mode validates the rest of the text in each call. This
- * function takes linear time to find all matches in turn. Expressions can share a subject. */
+ * function takes linear time to find all matches in turn. Expressions can share a subject.
+ * The time can be quadratic if the text is invalid and the expression has \A, \z or \Z.
+ * Do not call bk_regex_group() afterwards. */
 int bk_regex_find_in(struct bk_regex *r, struct bk_regex_subject *subject,
     size_t from, struct bk_bytes *match);
 /* Return whether the whole text is valid UTF-8. */

@@ -26,6 +26,23 @@ await_progress() {
 	done
 }
 
+all_received() { sort -nu receive.out | cmp -s - publish.out; }
+
+# finish_load WRITER READER WRITER READER: ends the load. Each reader must print all that its
+# writer has acknowledged, and the process "receive" all that "publish" has.
+finish_load() {
+	local name
+	touch enough
+	for name in "$1" "$3" publish; do
+		await "$name"
+		[ "$status" -eq 0 ]
+		cmp "$name.out" <(seq "$(wc -l <"$name.out")")
+	done
+	wait_until 60 cmp -s "$1.out" "$2.out"
+	wait_until 60 cmp -s "$3.out" "$4.out"
+	wait_until 60 all_received
+}
+
 # recovers WRITER RECOVERER LOG: kills a writer of one release after a burst, and
 # closes its ledger with the other release.
 recovers() {
@@ -67,16 +84,7 @@ survives_rolling_upgrade() {
 		hub) new start_hub hub ;;
 		esac
 	done
-	touch enough
-	for name in old_add new_add publish; do
-		await $name
-		[ "$status" -eq 0 ]
-		cmp $name.out <(seq "$(wc -l <$name.out)")
-	done
-	wait_until 60 cmp -s old_read.out new_add.out
-	wait_until 60 cmp -s new_read.out old_add.out
-	all_received() { sort -nu receive.out | cmp -s - publish.out; }
-	wait_until 60 all_received
+	finish_load new_add old_read old_add new_read
 	# The restarts have left gaps on single bookies.
 	old bk-ledger replicate by-new
 	new bk-ledger replicate by-old

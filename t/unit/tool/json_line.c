@@ -6,6 +6,8 @@
 #define LENGTH(array) (sizeof(array) / sizeof(*(array)))
 #define PUT_ONE(out, texts) \
 	bk_buf_printf(out, "%s", (texts)[below(LENGTH(texts))])
+#define LETTERS_32 "kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk"
+#define LONG_KEY ("\\n" LETTERS_32 LETTERS_32 LETTERS_32 LETTERS_32 LETTERS_32)
 
 static constexpr int LINES = 50000;
 static unsigned short seed[3];
@@ -43,7 +45,8 @@ put_value(struct bk_buf *out, int depth)
 	    "1e-07", "2E+12", "1e309", "1e", "1e+", "1e1e", "NaN", "-Infinity",
 	    "true", "null"};
 	static const char *const keys[] = {"k", "k", "l", "m", "k_b64",
-	    "\\u006b", "\\u006C", "\xc3\xa9", "\\u00e9", "\\u0000", ""};
+	    "\\u006b", "\\u006C", "\xc3\xa9", "\\u00e9", "\\u0000", "",
+	    LONG_KEY};
 	size_t kind = depth > 5 ? 2 + below(6) : below(8);
 
 	if (kind < 2) {
@@ -70,7 +73,7 @@ put_line(struct bk_buf *out)
 {
 	static const char *const keys[] = {"topic", "topic_b64", "payload",
 	    "payload_b64", "p\\u0061yload", "headers", "headers", "headers_b64",
-	    "due_ts", "other"};
+	    "due_ts", "other", LONG_KEY};
 	static const char *const members[] = {"\"payload\":\"x\"",
 	    "\"payload\":\"\",\"headers\":{\"a\":\"1\",\"b_b64\":\"/w==\"}",
 	    "\"payload\":\"\",\"headers\":{\"a\":1,\"b\":\"2\",\"a\":\"3\"}",

@@ -92,7 +92,7 @@ static const struct rules_case cases[] = {
 	        "stored 12 last_fragment 2",
 	    OPEN CLOSED(2) "exhaust; set 12 . > ENOTENOUGH",
 	    OPEN CLOSED(2) "kill 0; kill 1; set 12 . > ENOTENOUGH"}},
-	{"an honest close costs a bookie two requests", {
+	{"checking a valid close sends two read requests to a bookie", {
 	    OPEN CLOSED(2) "set 12 .; reads 2"}},
 	{"a new fragment takes no confirmed entry, and skips none", {
 	    OPEN MOVED(3) "set 12 .; stored 12 last_fragment 3",
