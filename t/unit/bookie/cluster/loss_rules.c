@@ -153,13 +153,16 @@ is_marked(int64_t id)
 	return (status == BK_OK);
 }
 
-/* Make the bookie repeat its first attempt to mark a ledger until FIRST has an entry. */
+/* Make the bookie repeat its attempt to mark FIRST until that ledger has an entry. The bookie
+ * checks its ledgers in no fixed order. */
 static struct mem_plan
 delay_marks(void *is_marking, const struct mem_call *call)
 {
+	char leaf[32];
+
+	(void)snprintf(leaf, sizeof(leaf), BK_UNDERREP_LEAF, (int64_t)FIRST);
 	if (strcmp(call->op, "create") != 0 ||
-	    strstr(call->path, "/urL") == NULL ||
-	    state_of(FIRST).last_entry >= 0)
+	    strstr(call->path, leaf) == NULL || state_of(FIRST).last_entry >= 0)
 		return ((struct mem_plan){0});
 	*(bool *)is_marking = true;
 	return (
