@@ -354,13 +354,14 @@ fra old from fra" ]
 	start_region_hub ams h1 --peer "fra=$fra"
 	start_region_hub fra h1 --peer "ams=$ams"
 	in_region ams hub-sub -s x -c 0 news
-	in_region ams hub-sub -s y -c 0 old
-	in_region fra hub-pub -m old old
-	in_region ams timeout 60 hub-sub -s y -c 1 old
-	wait_until 60 is_caught_up ams fra
+	# The backup needs a position in this shard of fra, from which fra can resend.
+	in_region fra hub-pub -m old news
+	in_region ams timeout 60 hub-sub -s x -c 1 news
+	wait_until 60 is_caught_up fra ams
 	in_region ams bk-ledger backup saved
 	for round in 1 2; do
 		if [ $round = 2 ]; then
+			wait_until 60 is_caught_up fra ams
 			stop ams-h1 KILL
 			stop ams-b KILL
 			rm -r ams ams-b
