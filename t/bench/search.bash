@@ -37,7 +37,7 @@ start_victoria() {
 	    die "Go cannot build VictoriaLogs"
 	victoria_url=127.0.0.1:$(t/lib/shell/free-port)
 	victoria-logs -storageDataPath="$dir/victoria" -httpListenAddr="$victoria_url" \
-	    -memory.allowedBytes=1GB &>>"$dir/victoria.log" &
+	    -memory.allowedBytes=1GB -search.maxQueryDuration="${limit}s" &>>"$dir/victoria.log" &
 	victoria=$!
 	pids+=("$victoria")
 	await_victoria OK health
