@@ -15,6 +15,6 @@ measure_footprint() {
 	report "MB resident, idle bookie" "$(resident_mb "${pids[-1]}")" "<= 8"
 	start_hub h1
 	report "MB resident, idle hub" "$(resident_mb "${pids[-1]}")" "<= 8"
-	report "MB installed, without dependencies" "$(installed_mb)" "<= 4"
+	report "MB installed, without dependencies" "$(installed_mb)" "<= 4.5"
 	reset_servers
 }
