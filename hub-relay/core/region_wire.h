@@ -44,7 +44,7 @@ struct region_msg {
 	 * from a backup. */
 	struct bk_bytes source;
 	/* A position in the log that is being replicated. Ledger 0 means no
-	 * position. */
+	 * position, or the start of the log. */
 	uint32_t ledger, entry;
 	/* `term` is the epoch of the shard that is being replicated, a number
 	 * that grows whenever a hub acquires that shard. `owner` identifies the
@@ -55,7 +55,7 @@ struct region_msg {
 	uint64_t term, owner;
 	/* In the response to FOLLOW: the responding hub's feature level. */
 	uint32_t features;
-	/* In the response to FOLLOW: the restore id of the source region, or 0. */
+	/* In a FOLLOW request and its response: the sender's restore id, or 0. */
 	uint64_t restore_id;
 	/* In an INTEREST request: its sequence number. In a stream frame: the
 	 * number of the last INTEREST request that the frame's sender has

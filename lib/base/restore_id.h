@@ -21,4 +21,10 @@ bk_restore_id_is_new(uint64_t id)
 	return (id != 0 && id < BK_RESTORE_ID_NEW_END);
 }
 
+static inline bool
+bk_restore_id_is_restored(uint64_t id)
+{
+	return (id >= BK_RESTORE_ID_NEW_END);
+}
+
 #endif

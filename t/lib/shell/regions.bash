@@ -69,6 +69,24 @@ is_linked() {
 		all(.state == "up" and .followed == .shards)' >/dev/null
 }
 
+# is_caught_up REGION OTHER: OTHER has replicated all messages of REGION. The
+# lag is known only after both regions are linked.
+is_caught_up() {
+	is_linked "$2" "$1" && is_linked "$1" "$2" &&
+	    in_region "$1" hub-relay --list regions -J |
+	    jq -e --arg other "$2" 'select(.region == $other).lag_ms == 0' \
+		>/dev/null
+}
+
+# restore_region REGION BACKUP: destroys the region, and restores it without a hub.
+restore_region() {
+	stop "$1-h1" KILL
+	stop "$1-b" KILL
+	rm -r "$1" "$1-b"
+	create_regions "$1"
+	in_region "$1" bk-ledger restore "$2"
+}
+
 # start_wan REGION [OPTION...]: starts t/lib/helper/wan.c, a simulated long-distance
 # link through which other regions reach the hubs h1 and h2 of REGION.
 start_wan() {

@@ -198,15 +198,6 @@ fake_apache_hub() {
 	run -66 in_region fra hub-sub -s __ams --lag news
 }
 
-# is_caught_up REGION OTHER: OTHER has replicated all messages of REGION. The
-# lag is known only after both regions are linked.
-is_caught_up() {
-	is_linked "$2" "$1" && is_linked "$1" "$2" &&
-	    in_region "$1" hub-relay --list regions -J |
-	    jq -e --arg other "$2" 'select(.region == $other).lag_ms == 0' \
-		>/dev/null
-}
-
 # bats test_tags=slow
 @test "a restored region gets lost remote messages again, and no message is duplicated" {
 	two_regions
@@ -333,11 +324,7 @@ fra old from fra" ]
 	in_region ams hub-pub -m lost news
 	in_region ams hub-sub -s y -c 2 -o '%K %s\n' news >keys
 	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 news | xargs)" = 'old lost' ]
-	stop ams-h1 KILL
-	stop ams-b KILL
-	rm -r ams ams-b
-	create_regions ams
-	in_region ams bk-ledger restore saved
+	restore_region ams saved
 	start_region_hub ams h1 --peer "fra=$fra"
 	# A message from the peer gets the id of the lost one, but not its key.
 	in_region fra hub-pub -m remote news
@@ -354,19 +341,12 @@ fra old from fra" ]
 	start_region_hub ams h1 --peer "fra=$fra"
 	start_region_hub fra h1 --peer "ams=$ams"
 	in_region ams hub-sub -s x -c 0 news
-	# The backup needs a position in this shard of fra, from which fra can resend.
-	in_region fra hub-pub -m old news
-	in_region ams timeout 60 hub-sub -s x -c 1 news
 	wait_until 60 is_caught_up fra ams
 	in_region ams bk-ledger backup saved
 	for round in 1 2; do
 		if [ $round = 2 ]; then
 			wait_until 60 is_caught_up fra ams
-			stop ams-h1 KILL
-			stop ams-b KILL
-			rm -r ams ams-b
-			create_regions ams
-			in_region ams bk-ledger restore saved
+			restore_region ams saved
 			start_region_hub ams h1 --peer "fra=$fra"
 		fi
 		in_region ams hub-pub -m local$round news
@@ -392,11 +372,7 @@ fra old from fra" ]
 	LD_PRELOAD=$build/t/preload/clock_jump.so start_region_hub ams h1 --peer "fra=$fra"
 	in_region ams hub-pub -m lost news
 	[ "$(in_region fra timeout 60 hub-sub -s x -c 2 news | xargs)" = 'old lost' ]
-	stop ams-h1 KILL
-	stop ams-b KILL
-	rm -r ams ams-b
-	create_regions ams
-	in_region ams bk-ledger restore saved
+	restore_region ams saved
 	start_region_hub ams h1 --peer "fra=$fra"
 	in_region ams hub-pub -m new news
 	[ "$(in_region fra timeout 60 hub-sub -s x -c 1 news)" = new ]
