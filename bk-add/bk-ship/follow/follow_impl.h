@@ -49,11 +49,11 @@ struct follow {
 	uint64_t first_shape;
 	struct history *history; /* NULL until follow_set_history(). */
 	struct reader *reader;
-	/* What --line-time and --multiline know of the generation `dated_generation`. */
+	/* The state of --line-time and --multiline in the generation `dated_generation`. */
 	struct bk_line_dater dater;
 	uint64_t dated_generation;
-	/* What the rules know of the line before `ruled_offset` in the generation
-	 * `ruled_generation`, which is 0 if they have seen no line. */
+	/* The state of the line rules at `ruled_offset` in the generation `ruled_generation`.
+	 * That generation is 0 until the rules have processed a line. */
 	struct rules_input rules;
 	uint64_t ruled_generation;
 	int64_t ruled_offset;

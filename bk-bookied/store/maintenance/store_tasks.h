@@ -42,7 +42,7 @@ struct store_tasks {
 	bool count_requested, count_due;
 	/* The errno of the last attempt to count live data, or 0. */
 	int count_error;
-	/* What remains of a removed log that the writer thread frees in steps. */
+	/* The remaining size of a removed log, which the writer thread truncates in steps. */
 	_Atomic uint64_t unfreed_bytes;
 	/* Fields for compaction. */
 	/* Timer for the next compaction step, or for the end of a pause. */
