@@ -163,12 +163,16 @@ test_first_position(void)
 
 	tap_case("the first contact is recorded with its position");
 	begin(&w);
-	f = new_receiver(&w);
 	accept.ledger = 3;
+	f = new_receiver(&w);
 	respond(f, accept);
-	repl_receiver_free(new_receiver(&w));
-	is_int(followed_from.ledger, 3, "the next request has that position");
+	/* This waits for the record's sync, but not for the next tick. */
+	(void)publish_to(w.pub, "t", "m");
 	repl_receiver_free(f);
+	crash(&w);
+	repl_receiver_free(new_receiver(&w));
+	is_int(followed_from.ledger, 3,
+	    "the next owner requests that position");
 	world_end(&w);
 }
 
@@ -276,6 +280,8 @@ static const struct resumption {
 	RESTORED_ID, RESTORED_ID, EARLIER_INSTANCE, {1, 1}, {1, 1}},
     {"of two restored regions, the newer one skips nothing", RESTORED_ID,
 	RESTORED_ID, EARLIER_INSTANCE, {1, 3}, {1, 2}},
+    {"a restore of only the source repeats nothing", NEW_ID, RESTORED_ID,
+	EARLIER_INSTANCE, {1, 1}, {1, 2}},
     {"a position in the log of a wiped region is ignored", RESTORED_ID, NEW_ID,
 	EARLIER_INSTANCE, {1, 1}, {1, 2}},
 };
