@@ -23,7 +23,7 @@
  * observer, the cross-region replication code. */
 struct shard_marks {
 	struct bk_shard_position head; /* the last stored entry */
-	/* Topic numbers are reused. In log records before this position, a
+	/* Topic numbers are reused. In the messages before this position, a
 	 * number may mean a different topic than it does now. */
 	struct bk_shard_position topics_valid;
 };

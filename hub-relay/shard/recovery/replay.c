@@ -71,6 +71,7 @@ on_snapshot_loaded(struct shard *s)
 	struct replay *p = &s->replay;
 	const struct early_message *e;
 	struct bk_shard_position indexed = index_open_end(s->index);
+	bool has_had_messages = topics_floor(s->topics) != 0;
 	uint32_t i;
 
 	snapshot_loader_free(p->loader);
@@ -81,8 +82,12 @@ on_snapshot_loaded(struct shard *s)
 			index_add(s->index, e->topic, e->id, e->pos, e->bytes);
 	s->subscriptions = 0;
 	for (i = topics_next(s->topics, 0); i != TOPIC_NONE;
-	     i = topics_next(s->topics, i + 1))
+	     i = topics_next(s->topics, i + 1)) {
 		s->subscriptions += topics_at(s->topics, i)->nsubs;
+		has_had_messages |= topics_at(s->topics, i)->last != 0;
+	}
+	if (!has_had_messages)
+		s->marks.topics_valid = (struct bk_shard_position){0, 0};
 }
 
 static enum bk_status

@@ -1,6 +1,6 @@
 # hub-relay/region/repl_source_request.c
 # After both regions are restored, the older one gets what the newer one has.
-# test: t/unit/hub/regions/hub_region_syncs.c
+# test: t/unit/hub/regions/hub_resumption.c
 # case: of two restored regions, the older one resumes at its position
 # expect: the stream starts at the right position
-s/pos_compare(from, region->confirmed) < 0);/pos_compare(from, region->confirmed) == 0);/
+s/(\*gap ? region->confirmed : from)/(region->confirmed)/

@@ -87,6 +87,20 @@ restore_both() {
 	wait_until 60 grep -q 'region fra: .* may be missing' ams-h1.log
 }
 
+@test "a restored region gets no warning if its peer had restarted without any messages" {
+	two_regions
+	link_regions
+	in_region ams bk-ledger backup saved
+	stop fra-h1
+	start_fra
+	in_region fra hub-sub -s x -c 0 unused
+	in_region fra hub-relay --delete unused --yes
+	wait_until 60 is_caught_up fra ams
+	restore_region ams saved
+	start_ams
+	receives
+}
+
 @test "a restored region gets no messages from before its first link" {
 	two_regions
 	seq -f 't%g' 40 >topics

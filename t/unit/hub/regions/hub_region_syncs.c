@@ -2,7 +2,6 @@
  * hub_region_syncs.c - checks that replication loses and repeats nothing if a sync is
  * slow, a hub crashes or a region is restored. The test plays the remote region.
  */
-#include "base/restore_id.h"
 #include "config/opt/opt.h"
 #include "hub-relay/core/region_wire.h"
 #include "hub-relay/core/remote.h"
@@ -229,95 +228,6 @@ test_follow(const char *name, uint32_t entry, uint64_t owner,
 	world_end(&w);
 }
 
-static void
-send_relay(struct client *c, enum bk_hub_type type, uint64_t txn_id,
-    struct region_msg m)
-{
-	struct bk_buf out = {0};
-
-	region_msg_put(&m, &out);
-	c->txn_id = txn_id - 1; /* rig_send() increments it. */
-	(void)rig_send(c,
-	    (struct bk_hub_request){.type = type,
-		.relay = bk_buf_content(&out)});
-	bk_buf_fini(&out);
-}
-
-/* Send a FOLLOW request with the transaction id 1, and return the start of its stream. */
-static struct bk_shard_position
-follow(struct client *c, struct region_msg m)
-{
-	struct rig_frame *f;
-
-	send_relay(c, BK_HUB_REQ_FOLLOW, 1, m);
-	f = sim_checked(rig_next(c));
-	if (f->r.code != BK_HUB_OK ||
-	    region_msg_decode(f->r.result, &m) != BK_OK)
-		abort();
-	ok(!m.more, "no gap is reported");
-	free(f);
-	return ((struct bk_shard_position){m.ledger, m.entry});
-}
-
-#define NEW_ID 1
-#define RESTORED_ID BK_RESTORE_ID_NEW_END
-#define EARLIER_INSTANCE "ffffffffffffffffffffffffffffffff"
-
-/* In each case, the remote region has confirmed the position {1, 2}. */
-static const struct resumption {
-	const char *name;
-	uint64_t remote_id, local_id; /* restore ids */
-	const char *source;           /* NULL for the local instance id */
-	struct bk_shard_position from, want;
-} resumptions[] = {
-    {"a region restored to the start of the log gets all of it", RESTORED_ID,
-	NEW_ID, NULL, {0, 0}, {0, 0}},
-    {"a region that was never restored gets nothing twice", NEW_ID, NEW_ID,
-	NULL, {0, 0}, {1, 2}},
-    {"a restored region gets no old messages at its first contact", RESTORED_ID,
-	RESTORED_ID, "", {0, 0}, {1, 2}},
-    {"of two restored regions, the older one resumes at its position",
-	RESTORED_ID, RESTORED_ID, EARLIER_INSTANCE, {1, 1}, {1, 1}},
-    {"of two restored regions, the newer one skips nothing", RESTORED_ID,
-	RESTORED_ID, EARLIER_INSTANCE, {1, 3}, {1, 2}},
-    {"a restore of only the source repeats nothing", NEW_ID, RESTORED_ID,
-	EARLIER_INSTANCE, {1, 1}, {1, 2}},
-    {"a position in the log of a wiped region is ignored", RESTORED_ID, NEW_ID,
-	EARLIER_INSTANCE, {1, 1}, {1, 2}},
-};
-
-static void
-test_resumption(const struct resumption *t)
-{
-	struct region_msg m = remote_hub();
-	struct bk_shard_position start;
-	struct client *first, *second;
-	struct world w;
-
-	tap_case("%s", t->name);
-	begin(&w);
-	w.hub.hub.region.restore_id = t->local_id;
-	for (int i = 0; i < 4; i++)
-		(void)publish_to(w.pub, "t", "m");
-	first = rig_connect(&w.hub);
-	(void)follow(first, m);
-	send_relay(first, BK_HUB_REQ_CONFIRM, 1,
-	    (struct region_msg){.ledger = 1, .entry = 2});
-	rig_close(first);
-	m.restore_id = t->remote_id;
-	m.source =
-	    rig_text(t->source != NULL ? t->source : w.hub.hub.region.instance);
-	m.ledger = t->from.ledger;
-	m.entry = t->from.entry;
-	second = rig_connect(&w.hub);
-	start = follow(second, m);
-	ok(start.ledger == t->want.ledger && start.entry == t->want.entry,
-	    "the stream starts at the right position (%u, %u)", start.ledger,
-	    start.entry);
-	rig_close(second);
-	world_end(&w);
-}
-
 int
 main(void)
 {
@@ -334,8 +244,6 @@ main(void)
 	    BK_HUB_UNEXPECTED);
 	test_follow("from an unknown owner is refused", 0, 0xb,
 	    BK_HUB_UNEXPECTED);
-	for (size_t i = 0; i < sizeof(resumptions) / sizeof(*resumptions); i++)
-		test_resumption(&resumptions[i]);
 	remotes_fini(&remotes);
 	return (tap_done());
 }
