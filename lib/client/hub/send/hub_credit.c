@@ -71,10 +71,13 @@ bk_hub_extend_window(struct bk_hub_sub *s, uint32_t base, uint32_t n)
 uint64_t
 bk_hub_credit_window(const struct bk_hub_sub *s)
 {
+	/* The link is NULL while the shard has no owner. */
+	const struct bk_hub_link *link = s->route->link;
 	uint64_t in_flight =
 	    MIN(WINDOW_ROUND_TRIPS * bk_hub_rate_get(&s->rate), IN_FLIGHT_MAX);
 
-	if (!s->adapts_window || !bk_hub_link_has_features(s->route->link))
+	if (!s->adapts_window || link == NULL ||
+	    !bk_hub_link_has_features(link))
 		return (0);
 	return (s->extension + MAX(in_flight, MAX(s->base_window, 1)));
 }

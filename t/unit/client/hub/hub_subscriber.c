@@ -2,6 +2,8 @@
  * hub_subscriber.c - tests that a subscriber gets each message once and in
  * order while hubs disconnect, refuse requests and change ownership.
  */
+#include "client/hub/hub_consumer.h"
+#include "client/hub/hub_impl.h"
 #include "t/lib/fixtures/fakehub_client.h"
 
 struct reader {
@@ -171,6 +173,40 @@ test_reconnect(bool java)
 	    "%s: each message arrives once and in order", kind);
 	ok(until(is_consumed, NULL), "%s: the hub has the consumed position",
 	    kind);
+	bk_hub_sub_free(r.sub);
+	end();
+}
+
+static bool
+has_no_owner(const void *arg)
+{
+	return (((const struct reader *)arg)->sub->route->link == NULL);
+}
+
+/* The consumer of a pipe goes on reading while a restarted hub opens its shards. */
+static void
+test_no_owner(void)
+{
+	struct bk_hub_config config = {0};
+	struct bk_hub_sub_params params = named("r");
+	struct reader r = {.consumes = true};
+	uint16_t owner;
+
+	tap_case("the window can grow while the shard has no owner");
+	begin(false, &config);
+	subscribe(&r, &params);
+	ok(until(is_ready, &r), "subscribed");
+	bk_hub_adapt_window(r.sub, 1);
+	owner = owners[shard_of(topics[0].name)];
+	owners[shard_of(topics[0].name)] = NOBODY;
+	map_version++;
+	drop_conns(&hubs[owner]);
+	ok(until(has_no_owner, &r), "the client finds no owner");
+	bk_hub_extend_window(r.sub, 10, 1);
+	owners[shard_of(topics[0].name)] = owner;
+	map_version++;
+	publish(1, 100, 1);
+	ok(until(has_all, &r) && r.wrong == 0, "delivery continues afterwards");
 	bk_hub_sub_free(r.sub);
 	end();
 }
@@ -476,6 +512,7 @@ main(void)
 {
 	test_reconnect(false);
 	test_reconnect(true);
+	test_no_owner();
 	test_events();
 	test_refusals();
 	test_pause();
