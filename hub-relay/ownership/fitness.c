@@ -181,8 +181,8 @@ stalled_ticks(const struct slot *s)
 static bool
 is_superseded(const struct slot *s)
 {
-	return (s->hinted_epoch > s->epoch && stalled_ticks(s) >= SLOW_TICKS &&
-	    s->ownership->store_silence >= CUT_OFF_TICKS);
+	return (ownership_is_disputed(s->ownership, slot_number(s)) &&
+	    stalled_ticks(s) >= SLOW_TICKS);
 }
 
 /* A shard that is stuck while the store is silent may fail as soon as the store responds. */

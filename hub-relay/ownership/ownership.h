@@ -75,9 +75,11 @@ void ownership_map(struct ownership *o, bool outside, struct bk_buf *result);
 /* Handle another hub's report that it has acquired a shard. `epoch` is the
  * shard's ownership counter after that acquisition. This hub verifies the
  * report in the metadata store. If the store is unreachable, this hub
- * disconnects the shard's subscribers as a precaution. If the report was wrong,
- * they simply reconnect to this hub. */
+ * disconnects the shard's subscribers as a precaution. They cannot return while
+ * the shard is disputed. */
 void ownership_hint(struct ownership *o, uint32_t shard, uint64_t epoch);
+/* Return true if another hub claims the shard, and the metadata store cannot be asked. */
+bool ownership_is_disputed(const struct ownership *o, uint32_t shard);
 /* Record that another hub has reached this one. */
 void ownership_note_heartbeat(struct ownership *o);
 /* Register this hub again and reread the metadata of all shards. Call this

@@ -402,6 +402,17 @@ repeat_queues_seed(void)
 	is_str(text, "", "it satisfies all invariants");
 }
 
+static void
+repeat_mixed_seed(void)
+{
+	char text[200];
+
+	tap_case(
+	    "mixed seed 1324242927: a former owner gives no outdated response");
+	(void)hubs_run_mixed(1324242927, false, text);
+	is_str(text, "", "it satisfies all invariants");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -446,6 +457,7 @@ main(int argc, char **argv)
 		repeat_hub_seeds();
 		repeat_hub_seeds_with_delays();
 		repeat_queues_seed();
+		repeat_mixed_seed();
 	} else if (argc == 2) {
 		trace_seed(number(argv[1]));
 	} else if (argc == 3) {
